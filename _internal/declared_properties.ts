@@ -45,6 +45,8 @@ export interface Chooser {
   matches(schema: Subschema, item: unknown): boolean;
   /** Tells whether the schema of `propertyNames` admits a name. */
   admitsName(schema: Subschema, name: string): boolean;
+  /** Is told of each key that is removed from a map, which is an object with `patternProperties`. */
+  onUnmatchedKey?(map: Keywords, name: string): void;
 }
 
 /**
@@ -281,6 +283,7 @@ export class DeclaredProperties {
     const described = readings.filter((reading) => uses(reading, OBJECT_KEYWORDS));
     if (described.length === 0) return members;
     const isOpen = described.length < readings.length || readings.some(isLiteral);
+    const isMap = described.some((reading) => uses(reading, ["patternProperties"]));
 
     const picked: Keywords = {};
     let isChanged = false;
@@ -288,6 +291,10 @@ export class DeclaredProperties {
       const inner: Reading[] = isOpen ? [[]] : [];
       for (const reading of described) {
         inner.push(...this.#readingsOfMember(reading, members, name, expansions));
+      }
+
+      if (isMap && inner.length === 0 && member !== undefined) {
+        this.#chooser.onUnmatchedKey?.(members, name);
       }
 
       const kept = inner.length === 0 ? WITHHELD : this.#pick(inner, member);

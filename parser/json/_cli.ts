@@ -51,6 +51,7 @@ const OPTIONS = {
   "--string": "VALUE is a text. Otherwise it is JSON, or a text that can't be JSON.",
   "--insert": "Put VALUE before the item at PATH.",
   "--with <file>...": "Another schema that references lead to.",
+  "--allow-keyword <name>...": "A keyword that the schema may have although it checks nothing.",
   "--from-array": "Read one array, and write its items as JSON Lines.",
   "--to-array": "Write one array.",
 } as const;
@@ -171,7 +172,7 @@ export const JSON_COMMANDS: Omit<Group<CommandIo>, "summary"> = {
       details: "PATH is a JSON Pointer.",
       examples: ["config.jsonc /port"],
     }),
-    schema: define(["with"], checkSchema, {
+    schema: define(["with", "allow-keyword"], checkSchema, {
       summary: "Check a file against a JSON Schema (draft 2020-12 or 07).",
       usage: "FILE SCHEMA",
       words: [2, 2],
@@ -275,6 +276,7 @@ async function checkSchema({ words, lists, input, io }: Call): Promise<number> {
   const schema = new JsonSchema(parse(await input.bytes(schemaFile), { dialect, bom: "skip" }), {
     documents,
     uri: uriOf(schemaFile),
+    allowKeywords: lists["allow-keyword"],
   });
   const text = await input.text(file);
   const issues = schema.validate(parse(text, { dialect, numbers: "source" }));

@@ -1,137 +1,95 @@
 /** Finds the parts of a valid schema that look like a check, but would check nothing. */
-import { type Keywords, resolveLocalReference } from "../../_internal/declared_properties.ts";
+import type { Keywords } from "../../_internal/declared_properties.ts";
 import { isPlainObject } from "../../_internal/records.ts";
+import { JsonSchemaError, type SchemaDocuments } from "./_schema_documents.ts";
 import { ENCODINGS } from "./_schema_encodings.ts";
-import { formatNames, isRegex, NUMBER_FORMATS } from "./_schema_formats.ts";
-import {
-  isIgnoredByDraft07,
-  KEYWORDS_BY_TYPE,
-  type Schema,
-  subschemasOf,
-} from "./_schema_keywords.ts";
-import { KEYWORDS } from "./_schema_meta.ts";
-import { pointerOf } from "./_pointer_text.ts";
-
-/** The annotations that OpenAPI 3.1 adds, and the earlier name of `$defs`. */
-const OTHER_KEYWORDS = ["discriminator", "example", "externalDocs", "xml", "definitions"];
+import { formatNames } from "./_schema_formats.ts";
+import { isIgnoredByDraft07, isKnownKeyword, KEYWORDS_BY_TYPE } from "./_schema_keywords.ts";
 
 /** The keywords that have no effect without another. */
-const COMPANIONS: Readonly<Record<string, readonly string[]>> = {
-  if: ["then", "else"],
-  then: ["if"],
-  else: ["if"],
-  minContains: ["contains"],
-  maxContains: ["contains"],
-};
-
-/** The references whose type can be inferred. */
-const TYPED_REFERENCE = /^#(?:\/(?:\$defs|definitions)\/[^/~%]+)?$/;
+const COMPANIONS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["if", ["then", "else"]],
+  ["then", ["if"]],
+  ["else", ["if"]],
+  ["minContains", ["contains"]],
+  ["maxContains", ["contains"]],
+  ["nullable", ["type"]],
+]);
 
 /** Describes what is wrong with one keyword of a schema, if anything is. */
-export type Rule = (keyword: string, schema: Keywords) => string | undefined;
+export type Rule = (
+  keyword: string,
+  schema: Keywords,
+  documents: SchemaDocuments,
+) => string | undefined;
 
-/** Applies a rule to each keyword of a schema and of its subschemas, and lists the findings. */
-export function audit(root: Schema, rule: Rule): string[] {
+/** Applies rules to each keyword that a value can meet, except the allowed ones, and throws the findings. */
+export function audit(
+  documents: SchemaDocuments,
+  rules: readonly Rule[],
+  allowed: readonly string[] | true = [],
+): void {
   const findings: string[] = [];
-  const paths = new Map<unknown, string[]>([[root, []]]);
-
-  for (const [schema, path] of paths) {
-    if (typeof schema !== "object" || schema === null) continue;
+  for (const [schema, place] of documents.reachable()) {
     if (!isPlainObject(schema)) {
-      findings.push(`"${pointerOf(path)}" is not a plain object, so it checks nothing`);
+      findings.push(`"${place}" is not a plain object, so it checks nothing`);
       continue;
     }
 
     for (const [keyword, value] of Object.entries(schema)) {
-      const finding = rule(keyword, schema as Keywords);
-      if (finding !== undefined) {
-        findings.push(`"${pointerOf([...path, keyword])}" ${finding}`);
-      }
-
-      for (const { steps, schema: inner } of subschemasOf(keyword, value)) {
-        if (!paths.has(inner)) paths.set(inner, [...path, ...steps]);
-      }
+      if (value === undefined || allowed === true || allowed.includes(keyword)) continue;
+      const finding = rules.map((rule) => rule(keyword, schema, documents)).find(Boolean);
+      if (finding !== undefined) findings.push(`"${place}/${keyword}" ${finding}`);
     }
   }
-  return findings;
+
+  if (findings.length === 0) return;
+  throw new JsonSchemaError("invalid", `The schema is wrong: ${findings.join("; ")}`);
 }
 
-/** Finds a keyword that is unknown, or that has no effect where it stands. */
-export function findIgnored(keyword: string, schema: Keywords): string | undefined {
-  if (keyword.startsWith("x-") || OTHER_KEYWORDS.includes(keyword)) return undefined;
-  if (keyword === "dependencies") return 'is spelt "dependentRequired" or "dependentSchemas"';
-  if (!KEYWORDS.includes(keyword)) return 'is not a keyword (begin your own with "x-")';
+/** Finds a keyword that is unknown, or that its draft ignores where it stands. */
+export const findIgnored: Rule = (keyword, schema, documents) => {
+  if (!isKnownKeyword(keyword)) {
+    return 'is not a keyword (begin your own with "x-", or use "allowKeywords")';
+  }
+
+  const isDraft07 = documents.resourceOf(schema).dialect.draft === "07";
+  if (isDraft07 && isIgnoredByDraft07(keyword, schema)) return "has no effect here in draft-07";
+  if (!isDraft07 && keyword === "additionalItems") return "has no effect in draft 2020-12";
+
+  const companions = COMPANIONS.get(keyword);
+  if (companions === undefined || companions.some((name) => name in schema)) return undefined;
+  return `has no effect without "${companions.join('" or "')}"`;
+};
+
+/** Finds a `format` or a `contentEncoding` that cannot be checked. */
+export const findUncheckedFormat: Rule = (keyword, schema) => {
+  if (keyword !== "format" && keyword !== "contentEncoding") return undefined;
+  const known: unknown[] = keyword === "format" ? formatNames() : [...ENCODINGS.keys()];
+  if (known.includes(schema[keyword])) return undefined;
+  return `is "${schema[keyword]}", which cannot be checked (use ${known.join(", ")})`;
+};
+
+/** Finds a keyword for a type that the schema excludes, such as `minLength` on an array. */
+export const findOtherType: Rule = (keyword, schema) => {
   if (Number.isNaN(schema[keyword])) return "is NaN";
-  if (keyword === "contentSchema") return "is not checked (parse the text, and check the result)";
-  if (keyword === "contentEncoding" && !ENCODINGS.has(schema[keyword])) {
-    return `is "${schema[keyword]}", which cannot be checked (use ${
-      [...ENCODINGS.keys()].join(", ")
-    })`;
-  }
-
-  const companions = COMPANIONS[keyword];
-  if (companions !== undefined && !companions.some((name) => name in schema)) {
-    return `has no effect without "${companions.join('" or "')}"`;
-  }
-
-  return findOtherType(keyword, schema);
-}
-
-/** As `findIgnored()`, for a schema of draft-07. */
-export function findIgnoredByDraft07(keyword: string, schema: Keywords): string | undefined {
-  if (isIgnoredByDraft07(keyword, schema)) return "has no effect here in draft-07";
-  const isOlder = keyword === "additionalItems" || keyword === "dependencies";
-  return isOlder ? findOtherType(keyword, schema) : findIgnored(keyword, schema);
-}
-
-function findOtherType(keyword: string, schema: Keywords): string | undefined {
-  const needed = keyword === "format"
-    ? NUMBER_FORMATS.has(schema.format as string) ? "number" : "string"
-    : Object.keys(KEYWORDS_BY_TYPE).find((type) => KEYWORDS_BY_TYPE[type]!.includes(keyword));
+  const [needed] = Object.entries(KEYWORDS_BY_TYPE).find(([, all]) => all.includes(keyword)) ?? [];
   if (needed === undefined || schema.type === undefined) return undefined;
 
   const types = [schema.type].flat().map((type) => type === "integer" ? "number" : type);
   if (types.includes(needed)) return undefined;
   return `has no effect, since it applies only to the type "${needed}"`;
-}
+};
 
-/** Finds a `format` that a typed schema could not check. */
-export function findUncheckedFormat(keyword: string, { format }: Keywords): string | undefined {
-  if (keyword !== "format" || formatNames().includes(format as string)) return undefined;
-  if (format === "binary") return 'is "binary", which only JsonSchema.strict() checks';
-  return `is "${format}", which cannot be checked (use ${formatNames().join(", ")})`;
-}
-
-/** Finds a keyword that a strict schema could not check, or could not infer a type from. */
-export function findUnsupported(
-  keyword: string,
-  schema: Keywords,
-  root: Schema,
-): string | undefined {
-  const value = schema[keyword] as string;
-  switch (keyword) {
-    case "format":
-      if (value === "binary") {
-        const ignored = KEYWORDS_BY_TYPE.string!.find((name) =>
-          name in schema && name !== "format"
-        );
-        return ignored &&
-          `is "binary", so the value is a file, for which "${ignored}" is not checked`;
-      }
-      return findUncheckedFormat(keyword, schema);
-    case "pattern":
-      return isRegex(value) ? undefined : "is not a regular expression";
-    case "patternProperties":
-      if (Object.keys(value).every(isRegex)) return undefined;
-      return "has a key that is not a regular expression";
-    case "$ref":
-      if (!TYPED_REFERENCE.test(value)) return 'must be "#" or "#/$defs/NAME"';
-      return resolveLocalReference(root, value) === undefined ? "leads to no schema" : undefined;
-    case "$dynamicRef":
-      return 'is not supported (use "$ref")';
-    case "$id":
-      return schema === root ? undefined : "is supported only at the root";
-    default:
-      return undefined;
+/** Finds a keyword that a strict schema cannot apply. A broken reference or pattern throws its own error. */
+export const findUnsupported: Rule = (keyword, schema, documents) => {
+  if (keyword === "$ref") documents.resolve(schema.$ref as string, documents.resourceOf(schema));
+  if (keyword === "pattern") documents.patternOf(schema.pattern as string);
+  if (keyword === "patternProperties") {
+    for (const source of Object.keys(schema.patternProperties!)) documents.patternOf(source);
   }
-}
+
+  if (keyword === "$dynamicRef") return 'is not supported (use "$ref")';
+  const isForText = schema.format === "binary" && KEYWORDS_BY_TYPE.string!.includes(keyword);
+  return isForText ? 'is not checked, since the format "binary" stands for a file' : undefined;
+};

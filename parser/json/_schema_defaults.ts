@@ -117,14 +117,16 @@ export class Defaults {
     return result;
   }
 
-  /** A copy of a schema's default. The draft allows one that breaks the schema, which is left out. */
+  /** A copy of a schema's default. One that breaks the schema makes the value invalid. */
   #defaultOf(schema: Schema | undefined): unknown {
     if (typeof schema !== "object") return undefined;
     if (this.#open.has(schema)) this.#endless.add(schema);
     if ((this.#isStrict ? this.#endless : this.#open).has(schema)) return undefined;
 
     const value = structuredClone(this.#declaredDefaultOf(schema));
-    if (value === undefined || !this.#satisfies(schema, value)) return undefined;
+    if (value === undefined) return undefined;
+    // In OpenAPI, `default: null` on a type without `null` says that there is no default.
+    if (value === null && !this.#satisfies(schema, value)) return undefined;
 
     if (typeof value === "object") this.#origins.set(value, schema);
     return this.#add(schema, value);

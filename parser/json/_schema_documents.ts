@@ -4,12 +4,17 @@
  */
 import type { Keywords, SchemaReader } from "../../_internal/declared_properties.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { pointerOf } from "./_pointer_text.ts";
 import {
+  hasOlderTuple,
+  isCheck,
   isSchema,
   type Schema,
   splitDependencies,
   subschemasOf,
   upgradeKeywords,
+  upgradeNullable,
+  upgradeSchema,
 } from "./_schema_keywords.ts";
 import { METASCHEMAS, SCHEMA_07, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import { isObject } from "./_schema_values.ts";
@@ -109,7 +114,7 @@ export class SchemaDocuments implements SchemaReader {
         [uri, schema],
       ) => [uri.replace(/#$/, ""), schema]),
     );
-    draft ??= this.#dialectOf(root)?.draft ?? "2020-12";
+    draft ??= this.#dialectOf(root)?.draft ?? (hasOlderTuple(root) ? "07" : "2020-12");
     this.#defaultDialect = { draft, asserts: true };
 
     // A document may hold others: all of them count from the start.
@@ -128,6 +133,12 @@ export class SchemaDocuments implements SchemaReader {
     return this.#upgraded.get(schema) ?? schema;
   }
 
+  /** Returns the root in the keywords of draft 2020-12, at every depth. */
+  upgradeRoot(): Schema {
+    if (this.#upgraded.size === 0) return this.root;
+    return upgradeSchema(this.root, (schema) => this.keywordsOf(schema));
+  }
+
   targetOf(keywords: Keywords): Schema {
     return this.#tryToResolve(keywords.$ref, this.resourceOf(keywords)) ?? true;
   }
@@ -142,25 +153,34 @@ export class SchemaDocuments implements SchemaReader {
   }
 
   /**
-   * Yields each reference that the root reaches, with its target. It looks into a target only after
-   * it has yielded it. A reference that leads nowhere is left to fail when a value needs it.
+   * Yields each schema that the root reaches, with its place: a JSON Pointer, or one that continues a
+   * reference. It looks into a schema only after it has yielded it. A reference that leads nowhere is
+   * left to fail when a value needs it.
    */
-  *references(): Generator<[reference: string, target: Schema]> {
-    const reached = new Set<Schema>([this.root]);
-    for (const schema of reached) {
+  *reachable(): Generator<[schema: Keywords, place: string]> {
+    const places = new Map<Schema, string>([[this.root, ""]]);
+    for (const [schema, place] of places) {
       if (typeof schema !== "object") continue;
+      yield [schema, place];
 
-      const keywords = this.keywordsOf(schema);
-      for (const reference of [keywords.$ref, keywords.$dynamicRef]) {
-        const target = this.#tryToResolve(reference, this.resourceOf(schema));
-        if (target === undefined) continue;
-        yield [reference as string, target];
-        reached.add(target);
+      for (const [reference, target] of this.referencesOf(schema)) {
+        getOrInsert(places, target, () => reference.includes("#") ? reference : `${reference}#`);
       }
-      for (const [keyword, value] of Object.entries(keywords)) {
-        if (keyword === "$defs" || keyword === "definitions") continue;
-        for (const inner of subschemasOf(keyword, value)) reached.add(inner.schema);
+      for (const [keyword, value] of Object.entries(schema)) {
+        if (!isCheck(keyword)) continue;
+        for (const { steps, schema: inner } of subschemasOf(keyword, value)) {
+          getOrInsert(places, inner, () => place + pointerOf(steps));
+        }
       }
+    }
+  }
+
+  /** Yields the references among a schema's own keywords that lead somewhere, with their targets. */
+  *referencesOf(schema: Keywords): Generator<[reference: string, target: Schema]> {
+    const keywords = this.keywordsOf(schema);
+    for (const reference of [keywords.$ref, keywords.$dynamicRef]) {
+      const target = this.#tryToResolve(reference, this.resourceOf(schema));
+      if (target !== undefined) yield [reference as string, target];
     }
   }
 
@@ -301,10 +321,10 @@ export class SchemaDocuments implements SchemaReader {
 
   #noteDraft2020(schema: Keywords, resource: Resource): void {
     noteAnchors(schema, resource);
-    // Its metaschema keeps this keyword of draft-07, and most schemas without `$schema` mean it.
-    if (schema.dependencies === undefined) return;
+    // Its metaschema keeps `dependencies`, and most schemas without `$schema` mean it.
+    if (schema.dependencies === undefined && schema.nullable === undefined) return;
 
-    const keywords = splitDependencies(schema);
+    const keywords = upgradeNullable(splitDependencies(schema));
     this.#upgraded.set(schema, keywords);
     this.#resourceOf.set(keywords, resource);
     for (const inner of Object.values(keywords.dependentSchemas ?? {})) {

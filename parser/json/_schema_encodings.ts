@@ -2,7 +2,8 @@
 
 const BASE32 = /^[A-Z2-7]*(?:={6}|={4}|={3}|=)?$/;
 
-function isBase64(text: string): boolean {
+/** Tells whether a text is in base64, with its padding. */
+export function isBase64(text: string): boolean {
   return text.length % 4 === 0 && /^[A-Za-z\d+/]*={0,2}$/.test(text);
 }
 

@@ -1,8 +1,9 @@
 /**
- * The formats of JSON Schema 2020-12 (validation, section 7.3) and of OpenAPI 3.1. `idn-email` and
+ * The formats of JSON Schema 2020-12 (validation, section 7.3), of OpenAPI and of Ajv. `idn-email` and
  * `idn-hostname` are absent, since they need the tables of IDNA2008.
  */
 import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
+import { isBase64 } from "./_schema_encodings.ts";
 
 const MINUTES_PER_DAY = 1_440;
 const MAX_HOSTNAME_LENGTH = 253;
@@ -75,6 +76,11 @@ function isTime(text: string): boolean {
 function isDateTime(text: string): boolean {
   if (USUAL_DATE_TIME.test(text)) return true;
   return isDate(text.slice(0, 10)) && /[Tt]/.test(text.charAt(10)) && isTime(text.slice(11));
+}
+
+/** ISO 8601 also allows a local time, which has no offset. */
+function withOffset(text: string): string {
+  return /(?:Z|[+-]\d\d:\d\d)$/i.test(text) ? text : `${text}Z`;
 }
 
 function isIpv4(text: string): boolean {
@@ -152,13 +158,17 @@ function isJsonPointer(text: string): boolean {
   return text === "" || text.startsWith("/") && !/~(?![01])/.test(text);
 }
 
+function isPointerFragment(text: string): boolean {
+  return text.startsWith("#") && isUriReference(text) && isJsonPointer(text.slice(1));
+}
+
 function isRelativeJsonPointer(text: string): boolean {
   const rest = text.replace(/^(?:0|[1-9]\d*)(?:[+-][1-9]\d*)?/, "");
   return rest !== text && (rest === "#" || isJsonPointer(rest));
 }
 
 /** Tells whether a text is a regular expression, as `pattern` reads it. */
-export function isRegex(text: string): boolean {
+function isRegex(text: string): boolean {
   try {
     new RegExp(text, "u");
     return true;
@@ -168,7 +178,7 @@ export function isRegex(text: string): boolean {
 }
 
 /** The test of each format of JSON Schema, by name. */
-export const FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
+export const STANDARD_FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["date-time", isDateTime],
   ["date", isDate],
   ["time", isTime],
@@ -188,6 +198,16 @@ export const FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["regex", isRegex],
 ]);
 
+/** The test of each format for strings, by name. */
+export const FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
+  ...STANDARD_FORMATS,
+  ["byte", isBase64],
+  ["url", (text) => /^(?:https?|ftp):\/\/[^/?#]/i.test(text) && isUri(asUri(text))],
+  ["iso-time", (text) => isTime(withOffset(text))],
+  ["iso-date-time", (text) => isDateTime(withOffset(text.replace(" ", "T")))],
+  ["json-pointer-uri-fragment", isPointerFragment],
+]);
+
 function isSignedInteger(value: Numeric, bits: bigint): boolean {
   if (typeof value === "number" && (value | 0) === value) return true;
 
@@ -205,9 +225,9 @@ export const NUMBER_FORMATS: ReadonlyMap<string, (value: Numeric) => boolean> = 
   ["double", (value) => Number.isFinite(Number(value))],
 ]);
 
-/** The known formats. OpenAPI's `password` only tells a form to hide a string. */
+/** The known formats. Any string is OpenAPI's `password` or `binary`. */
 export function formatNames(): string[] {
-  return [...FORMATS.keys(), "password", ...NUMBER_FORMATS.keys()];
+  return [...FORMATS.keys(), "password", "binary", ...NUMBER_FORMATS.keys()];
 }
 
 /** Tells whether a value has a format. An unknown format, or one for another type, admits it. */

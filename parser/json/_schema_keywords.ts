@@ -65,7 +65,10 @@ const INERT: readonly string[] = [
   "$defs",
   "$id",
   "$schema",
+  "contentMediaType",
+  "contentSchema",
   "default",
+  "definitions",
   "deprecated",
   "description",
   "examples",
@@ -74,8 +77,40 @@ const INERT: readonly string[] = [
   "writeOnly",
 ];
 
+/** The annotations that other specifications and editors add, apart from those that begin with `x-`. */
+const FOREIGN_ANNOTATIONS: readonly string[] = [
+  // OpenAPI
+  ...["discriminator", "example", "externalDocs", "xml"],
+  // Visual Studio Code
+  ...["allowComments", "allowTrailingCommas", "defaultSnippets", "deprecationMessage"],
+  ...["doNotSuggest", "enumDescriptions", "errorMessage", "markdownDeprecationMessage"],
+  ...["markdownDescription", "markdownEnumDescriptions", "patternErrorMessage", "suggestSortText"],
+  // Generators of forms and types
+  ...["enumNames", "tsEnumNames", "tsType"],
+];
+
+/** The keywords of draft-07 and OpenAPI 3.0 that draft 2020-12 spells differently. */
+const OLDER_KEYWORDS: readonly string[] = [
+  "additionalItems",
+  "definitions",
+  "dependencies",
+  "nullable",
+];
+
+/** Tells whether a name is a keyword of a draft that is read, or a known annotation. */
+export function isKnownKeyword(keyword: string): boolean {
+  return KEYWORDS.includes(keyword) || OLDER_KEYWORDS.includes(keyword) ||
+    FOREIGN_ANNOTATIONS.includes(keyword) || keyword.startsWith("x-");
+}
+
 export function isSchema(value: unknown): value is Schema {
   return typeof value === "boolean" || isRecord(value);
+}
+
+/** Tells whether a keyword has a say in which values are valid, or in what references mean. */
+export function isCheck(keyword: string): boolean {
+  return !INERT.includes(keyword) &&
+    (KEYWORDS.includes(keyword) || OLDER_KEYWORDS.includes(keyword));
 }
 
 /** Tells whether a JSON Pointer into a schema leads to a keyword that checks nothing. */
@@ -103,19 +138,36 @@ export function subschemasOf(
   );
 }
 
+/** Tells whether a schema has a list in `items` at any depth, which only draft-07 allows. */
+export function hasOlderTuple(root: Schema): boolean {
+  const found = new Set([root]);
+  for (const schema of found) {
+    if (typeof schema !== "object") continue;
+    if (Array.isArray(schema.items)) return true;
+    for (const [keyword, value] of Object.entries(schema)) {
+      for (const inner of subschemasOf(keyword, value)) found.add(inner.schema);
+    }
+  }
+  return false;
+}
+
 /** Returns a copy of a schema in which each direct subschema is replaced. */
-export function mapSubschemas(schema: Keywords, replace: (inner: Schema) => Schema): Keywords {
+export function mapSubschemas(
+  schema: Keywords,
+  replace: (inner: Schema, steps: string[]) => Schema,
+): Keywords {
   const copy = { ...schema };
   for (const [keyword, value] of Object.entries(schema)) {
-    for (const { steps: [, name], schema: inner } of subschemasOf(keyword, value)) {
+    for (const { steps, schema: inner } of subschemasOf(keyword, value)) {
+      const name = steps[1];
       if (name === undefined) {
-        copy[keyword] = replace(inner);
+        copy[keyword] = replace(inner, steps);
         continue;
       }
       if (copy[keyword] === value) {
         copy[keyword] = Array.isArray(value) ? [...value] : { ...value! };
       }
-      defineMember(copy[keyword] as object, name, replace(inner));
+      defineMember(copy[keyword] as object, name, replace(inner, steps));
     }
   }
   return copy;
@@ -123,12 +175,9 @@ export function mapSubschemas(schema: Keywords, replace: (inner: Schema) => Sche
 
 /** Tells whether a keyword looks like a check, but is none in this schema of draft-07. */
 export function isIgnoredByDraft07(keyword: string, schema: Keywords): boolean {
-  if (keyword === "$ref" || INERT.includes(keyword)) return false;
+  if (keyword === "$ref" || !isCheck(keyword)) return false;
   if (keyword === "additionalItems" && !Array.isArray(schema.items)) return true;
-
-  const isCheck = KEYWORDS.includes(keyword) ||
-    ["additionalItems", "dependencies"].includes(keyword);
-  return NEWER_KEYWORDS.includes(keyword) || isCheck && typeof schema.$ref === "string";
+  return NEWER_KEYWORDS.includes(keyword) || typeof schema.$ref === "string";
 }
 
 /** The name in draft 2020-12 of a keyword that holds subschemas in draft-07. */
@@ -150,7 +199,13 @@ export function upgradeKeywords(schema: Keywords): Keywords {
       value,
     );
   }
-  return splitDependencies(upgraded);
+  return upgradeNullable(splitDependencies(upgraded));
+}
+
+/** Replaces the `nullable` of OpenAPI 3.0 by the type `null`. */
+export function upgradeNullable({ nullable, ...keywords }: Keywords): Keywords {
+  if (nullable !== true || keywords.type === undefined) return keywords;
+  return { ...keywords, type: [...new Set([keywords.type, "null"].flat())] };
 }
 
 /** Adds the entries of `dependencies` to the two keywords that have replaced it. */
@@ -167,12 +222,12 @@ export function splitDependencies({ dependencies, ...keywords }: Keywords): Keyw
   return keywords;
 }
 
-/** Rewrites a whole schema of draft-07 for draft 2020-12, with the references into itself. */
-export function upgradeSchema(root: Schema): Schema {
+/** Rewrites a whole schema for draft 2020-12, with the references into itself. */
+export function upgradeSchema(root: Schema, keywordsOf: (schema: Keywords) => Keywords): Schema {
   const upgrade = (schema: Schema): Schema => {
     if (!isPlainObject(schema)) return schema;
 
-    const upgraded = mapSubschemas(upgradeKeywords(schema), upgrade);
+    const upgraded = mapSubschemas(keywordsOf(schema), upgrade);
     const { $id, $ref, $schema } = upgraded;
     if ($schema !== undefined) upgraded.$schema = SCHEMA_2020_12;
     if (typeof $ref === "string" && $ref.startsWith("#/")) {

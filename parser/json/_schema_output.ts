@@ -6,12 +6,13 @@ import {
   type Keywords,
   unionsOf,
 } from "../../_internal/declared_properties.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { setMember } from "../../_internal/records.ts";
 import { Defaults } from "./_schema_defaults.ts";
 import type { SchemaDocuments } from "./_schema_documents.ts";
 import type { Evaluation } from "./_schema_evaluation.ts";
 import type { Schema } from "./_schema_keywords.ts";
-import type { Problem } from "./_schema_problems.ts";
+import { inPart, MAX_ISSUES, type Problem } from "./_schema_problems.ts";
 
 /** A value, which is of use only if there are no problems. */
 export interface SchemaOutput {
@@ -21,6 +22,11 @@ export interface SchemaOutput {
 
 /** Two passes are usual. A schema whose defaults undo their own conditions would need no end of them. */
 const MAX_PASSES = 10;
+
+const UNMATCHED_KEY: Problem = {
+  keyword: "patternProperties",
+  describe: () => "must have a name that matches a pattern of its object",
+};
 
 /** Adds the defaults to a valid value, and checks it again, since they may meet a condition. */
 export function typedOutput(
@@ -35,6 +41,7 @@ export function typedOutput(
 /**
  * Adds the defaults to a valid value, and removes its undeclared properties. Either step can change
  * which schemas apply, so both are repeated until the value stays the same or becomes invalid.
+ * The keys of a map are data, so a value that would lose one is invalid.
  *
  * @param schema A subschema without defaults, if the value is only a part.
  */
@@ -44,7 +51,12 @@ export function strictOutput(
   valid: unknown,
   schema: Schema = documents.root,
 ): SchemaOutput {
-  const declared = new DeclaredProperties(documents, chooserOf(evaluation));
+  const unmatched = new Map<unknown, string[]>();
+  const declared = new DeclaredProperties(documents, {
+    ...chooserOf(evaluation),
+    onUnmatchedKey: (map, name) => getOrInsert(unmatched, map, () => []).push(name),
+  });
+
   let value = valid;
   for (let pass = 0; pass < MAX_PASSES; pass++) {
     // Defaults come first, since the branch that they select may declare a property that was sent.
@@ -56,6 +68,8 @@ export function strictOutput(
     evaluation.problemsOf(schema, filled);
 
     const picked = declared.pick(filled, schema);
+    if (unmatched.size > 0) return { value, problems: reportKeys(unmatched, filled, picked) };
+
     const problems = evaluation.problemsOf(schema, picked);
     if (problems.length > 0 || Object.is(picked, value)) return { value: picked, problems };
     value = picked;
@@ -63,6 +77,22 @@ export function strictOutput(
 
   const describe = () => "must not need a default that its schema then removes";
   return { value, problems: [{ keyword: "default", describe }] };
+}
+
+/** Reports the keys that maps have lost at their paths. It descends only into the parts that changed. */
+function reportKeys(
+  unmatched: ReadonlyMap<unknown, string[]>,
+  before: unknown,
+  after: unknown,
+): Problem[] {
+  if (Object.is(before, after)) return [];
+
+  const problems = (unmatched.get(before) ?? []).map((name) => inPart(name, [UNMATCHED_KEY]));
+  for (const [step, part] of Object.entries(after as Keywords)) {
+    const inner = reportKeys(unmatched, (before as Keywords)[step], part);
+    if (inner.length > 0) problems.push(inPart(step, inner));
+  }
+  return problems.slice(0, MAX_ISSUES);
 }
 
 /** Where a default has been added for a property that an earlier pass removed, puts the given value back. */

@@ -28,17 +28,24 @@ type Opened<Value> = Value extends object
   ? [keyof Value] extends [never] ? object extends Value ? Record<string, unknown> : Value : Value
   : Value;
 
+/** The `type` of a schema, with `"null"` if it is `nullable`. */
+export type TypeNames<Source, Type> =
+  | (Type extends readonly (infer Name)[] ? Name : Type)
+  | (Source extends { nullable: true } ? "null" : never);
+
 type Combined<Source, Around extends Scope> = Source extends false ? never
   : Source extends StandardSchema<infer Input, infer Output>
     ? Around["filled"] extends true ? Output : Input
   : Source extends { const: infer Value } ? Value
   : Source extends { enum: readonly (infer Value)[] } ? Value
-  : Source extends { type: infer Type }
-    ? Applied<Source, { root: Around["root"]; filled: Around["filled"]; type: Type }>
+  : Source extends { type: infer Type } ? Applied<
+      Source,
+      { root: Around["root"]; filled: Around["filled"]; type: TypeNames<Source, Type> }
+    >
   : Applied<Source, Around>;
 
 type Applied<Source, Around extends Scope> =
-  & OfType<Source, Around, Around["type"] extends readonly (infer Name)[] ? Name : Around["type"]>
+  & OfType<Source, Around, Around["type"]>
   & (Source extends { $ref: infer Reference } ? Combined<Target<Reference, Around["root"]>, Around>
     : unknown)
   & (Source extends { allOf: infer List } ? AllOf<List, Around> : unknown)
@@ -46,8 +53,13 @@ type Applied<Source, Around extends Scope> =
   & (Source extends { oneOf: readonly (infer Branch)[] } ? Combined<Branch, Around> : unknown);
 
 type Target<Reference, Root> = Reference extends "#" ? Root
-  : Reference extends `#/${infer Section extends keyof Root & string}/${infer Name}`
-    ? Root[Section][Name & keyof Root[Section]]
+  : Reference extends `#/${infer Pointer}` ? At<Root, Pointer>
+  : unknown;
+
+/** The schema at the steps of a pointer. An escaped step is not followed. */
+type At<Source, Pointer> = Pointer extends `${infer Step}/${infer Rest}`
+  ? At<At<Source, Step>, Rest>
+  : Pointer extends keyof Source ? Source[Pointer]
   : unknown;
 
 type AllOf<List, Around extends Scope> = List extends readonly [infer First, ...infer Rest]
@@ -107,10 +119,12 @@ type MembersOf<Members, Required extends string, Around extends Scope> =
         >;
       };
 
-type DefaultKeys<Members, Around extends Scope> = Around["filled"] extends true
-  ? { [Key in keyof Members]: Members[Key] extends { default: unknown } ? Key : never }[
-    keyof Members
-  ]
+type DefaultKeys<Members, Around extends Scope> = Around["filled"] extends true ? {
+    [Key in keyof Members]: Members[Key] extends { default: null }
+      ? null extends Part<Members[Key], Around> ? Key : never
+      : Members[Key] extends { default: unknown } ? Key
+      : never;
+  }[keyof Members]
   : never;
 
 /** The properties that a schema admits without naming them. */

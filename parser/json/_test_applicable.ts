@@ -64,9 +64,21 @@ export class Applicable {
 
   /** Finds the parts that some choice of alternatives keeps, and those that any marks `writeOnly`. */
   survey(value) {
-    const found = { kept: new Set(), marked: new Set(), tuples: new Set(), seen: new Set() };
+    const found = {
+      kept: new Set(),
+      marked: new Set(),
+      tuples: new Set(),
+      seen: new Set(),
+      keys: new Set(),
+    };
     this.#visit(["#"], value, "", found);
     return found;
+  }
+
+  /** Tells whether `reduce()` removes a key from an object with `patternProperties`. */
+  losesKey(value) {
+    const { kept, keys } = this.survey(value);
+    return [...keys].some((path) => !kept.has(path));
   }
 
   /** Returns the value without what is undeclared or, in a response, marked. */
@@ -156,6 +168,7 @@ export class Applicable {
       }
       for (const [step, part] of Object.entries(value)) {
         const at = `${path}/${step}`;
+        if (!isList && uses(["patternProperties"])) found.keys.add(at);
         const declared = [
           ...new Set(way.flatMap((pointer) => this.#declarations(pointer, value, step))),
         ];

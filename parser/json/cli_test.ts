@@ -285,6 +285,16 @@ Deno.test("`json lines` says why a file is not JSON Lines", async () => {
   }
 });
 
+Deno.test("`json schema` refuses an unknown keyword, unless it is allowed", async () => {
+  const files = { a: "1", s: '{ "widget": "slider" }' };
+  const { code, err } = await run(["schema", "a", "s"], "", files);
+  assertEquals(code, 1);
+  assert(err.includes('"/widget" is not a keyword'), err);
+
+  const { out } = await run(["schema", "a", "s", "--allow-keyword", "widget"], "", files);
+  assertEquals(out, "a: valid\n");
+});
+
 Deno.test("`json schema --dialect` holds for the schema too", async () => {
   const { out } = await run(["schema", "--dialect=jsonc", "a", "s"], "", {
     a: "1",

@@ -8,24 +8,19 @@ import type { Strictness } from "./_schema_assertions.ts";
 import {
   audit,
   findIgnored,
-  findIgnoredByDraft07,
+  findOtherType,
   findUncheckedFormat,
   findUnsupported,
 } from "./_schema_audit.ts";
 import { JsonSchemaError, SchemaDocuments } from "./_schema_documents.ts";
 import { DeepValueError, Evaluation, type EvaluationOptions } from "./_schema_evaluation.ts";
 import { isEverydaySchema } from "./_schema_everyday.ts";
-import {
-  isSchema,
-  leadsToInert,
-  mapSubschemas,
-  type Schema,
-  upgradeSchema,
-} from "./_schema_keywords.ts";
+import { isSchema, leadsToInert, mapSubschemas, type Schema } from "./_schema_keywords.ts";
 import { METASCHEMAS, SCHEMA_07, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import { type SchemaOutput, strictOutput, typedOutput } from "./_schema_output.ts";
+import { moveSchema } from "./_schema_parts.ts";
 import { issuesOf, type SchemaIssue } from "./_schema_problems.ts";
-import type { StrictInstance } from "./_schema_types.ts";
+import type { StrictInstance, TypeNames } from "./_schema_types.ts";
 import { show } from "./_schema_values.ts";
 import { compileChecker } from "./compiled/checker.ts";
 import { compileValidator } from "./compiled/validator.ts";
@@ -53,16 +48,23 @@ export interface JsonSchemaOptions {
   /**
    * The draft of a schema without `$schema`.
    *
-   * @default {`"2020-12"`; `documents` follow the main schema}
+   * @default {`"2020-12"`, or `"07"` if any `items` is a list; `documents` follow the main schema}
    */
   draft?: "2020-12" | "07";
   /**
-   * Whether a value must have its `format` and `contentEncoding`. One that {@linkcode JsonSchema.strict}
-   * does not know admits every value.
+   * Whether a value must have its `format` and `contentEncoding`. A schema is then refused if it has one
+   * that cannot be checked.
    *
    * @default {false}
    */
   checkFormats?: boolean;
+  /**
+   * The keywords that a schema may have although they check nothing: your own, or `"format"` for
+   * unknown formats. `true` allows all, as the specification does.
+   *
+   * @default {none, apart from known annotations and names that begin with `x-`}
+   */
+  allowKeywords?: readonly string[] | true;
 }
 
 /**
@@ -96,6 +98,8 @@ export class SchemaValidationError extends Error {
     this.issues = issues;
   }
 }
+
+const ALLOW_KEYWORDS = /* @__PURE__ */ either("strings", /* @__PURE__ */ oneOf(true));
 
 /** The keys that an object's schema requires. */
 type RequiredKeys<Source> = Source extends { required: readonly (infer Key)[] } ? Key : never;
@@ -135,10 +139,8 @@ interface Types<Source, Filled> {
 /** The type of the values that satisfy a schema; with `Filled`, after its defaults are added. */
 type Instance<Source, Filled = false> = Source extends { const: infer Value } ? Value
   : Source extends { enum: readonly (infer Value)[] } ? Value
-  : Source extends { type: infer Type } ? Types<
-      Source,
-      Filled
-    >[(Type extends readonly (infer Name)[] ? Name : Type) & keyof Types<Source, Filled>]
+  : Source extends { type: infer Type }
+    ? Types<Source, Filled>[TypeNames<Source, Type> & keyof Types<Source, Filled>]
   : Source extends { anyOf: readonly (infer One)[] } | { oneOf: readonly (infer One)[] }
     ? Instance<One, Filled>
   : unknown;
@@ -183,15 +185,17 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * Reads a schema.
    *
    * @throws {JsonSchemaError} If the schema, or one that its references lead to, breaks the rules for schemas or is written
-   * for another draft.
+   * for another draft. Also for a keyword that would check nothing, such as a misspelt one, unless it is in `allowKeywords`.
    */
   constructor(schema: unknown, options: JsonSchemaOptions = {}) {
-    const { documents, uri, draft, checkFormats = false } = checkOptions("JsonSchema", options, {
+    const checked = checkOptions("JsonSchema", options, {
       documents: "object",
       uri: either("string", "url"),
       draft: oneOf("2020-12", "07"),
       checkFormats: "boolean",
+      allowKeywords: ALLOW_KEYWORDS,
     }, POLICY);
+    const { documents, uri, draft, checkFormats = false, allowKeywords } = checked;
     if (!isSchema(schema) || isNumeric(schema)) {
       throw new JsonSchemaError(
         "invalid",
@@ -201,6 +205,9 @@ export class JsonSchema<Value = unknown, Output = Value> {
     this.#documents = new SchemaDocuments(schema, documents, uri, draft);
     this.#checksFormats = checkFormats;
     if (!isEverydaySchema(schema)) checkAgainstMetaschemas(this.#documents);
+
+    const rules = checkFormats ? [findIgnored, findUncheckedFormat] : [findIgnored];
+    audit(this.#documents, rules, allowKeywords);
   }
 
   /**
@@ -210,26 +217,15 @@ export class JsonSchema<Value = unknown, Output = Value> {
    *
    * Unlike {@linkcode JsonSchema.strict}, it keeps undeclared properties.
    *
-   * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword that is unknown or has no
-   * effect, a `format` that cannot be checked, and a `default` other than `null` that breaks its schema.
+   * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword of another type, such
+   * as `minLength` on an array.
    */
   static typed<const Source extends object>(
     schema: Source,
+    options: Pick<JsonSchemaOptions, "allowKeywords"> = {},
   ): JsonSchema<Instance<Source>, Instance<Source, true>> {
-    const root = JsonSchema.#withPartsInlined(schema as Schema);
-    const typed = new JsonSchema<never>(root, { checkFormats: true });
-    typed.#kind = "typed";
-
-    const ignored = typed.#isDraft07 ? findIgnoredByDraft07 : findIgnored;
-    refuse(
-      audit(
-        root,
-        (keyword, inner) => ignored(keyword, inner) ?? findUncheckedFormat(keyword, inner),
-      ),
-    );
+    const typed = JsonSchema.#readWritten("typed", schema, options);
     if (typed.#documents.usesDefaults) {
-      // OpenAPI's `default: null` says that there is none, and the inferred type knows that.
-      typed.#refuseBrokenDefaults(root, (value) => value !== null);
       typed.#checker = new WhenHot(() => compileChecker(typed.#documents, typed.#strictness));
     }
     return typed;
@@ -239,7 +235,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * Reads a schema that is written out in the program, and infers the type of its values. It checks
    * `format`, and reports a missing property at the property's own path. In `parse()` and as a Standard
    * Schema, it returns a copy of a valid value with the `default` of each absent property, and without
-   * the properties that the schema does not declare. It refuses the value if that copy is not valid. As in
+   * the properties that the schema does not declare. It refuses the value if that copy is not valid, or if an
+   * object with `patternProperties` would lose a key. As in
    * OpenAPI, a string with the format `binary` stands for an upload: its value is a `File`.
    *
    * @example
@@ -252,55 +249,48 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * assertThrows(() => JsonSchema.strict({ type: "string", minlength: 8 }));
    * ```
    *
-   * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword that is unknown or has no
-   * effect, a `format` that cannot be checked, a `default` that breaks its schema, and a `$ref` other than `#` or
-   * `#/$defs/NAME`. Annotations and keywords that begin with `x-` are allowed.
+   * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword of another type, such
+   * as `minLength` on an array, and for `$dynamicRef`. Also for a broken reference or pattern.
    */
   static strict<const Source extends object>(
     schema: Source,
+    options: Pick<JsonSchemaOptions, "allowKeywords"> = {},
   ): JsonSchema<StrictInstance<Source, false>, StrictInstance<Source, true>> {
-    const root = JsonSchema.#withPartsInlined(schema as Schema);
-    const strict = new JsonSchema<never>(root, { checkFormats: true });
-    strict.#kind = "strict";
-
-    const ignored = strict.#isDraft07 ? findIgnoredByDraft07 : findIgnored;
-    refuse(audit(
-      root,
-      (keyword, inner) => ignored(keyword, inner) ?? findUnsupported(keyword, inner, root),
-    ));
-    // Defaults can be evaluated only once the references and patterns are known to be sound.
-    strict.#refuseBrokenDefaults(root, () => true);
+    const strict = JsonSchema.#readWritten("strict", schema, options);
+    audit(strict.#documents, [findUnsupported]);
     strict.#checker = new WhenHot(() => compileChecker(strict.#documents, strict.#strictness));
     return strict;
   }
 
-  #refuseBrokenDefaults(root: Schema, counts: (value: unknown) => boolean): void {
-    const evaluation = this.#newEvaluation();
-    refuse(audit(root, (keyword, inner) => {
-      if (keyword !== "default" || !counts(inner.default)) return undefined;
-      return evaluation.satisfies(inner, inner.default) ? undefined : "breaks its own schema";
-    }));
+  /** Reads a schema that is written out in the program. */
+  static #readWritten(
+    kind: "typed" | "strict",
+    source: object,
+    options: Pick<JsonSchemaOptions, "allowKeywords">,
+  ): JsonSchema<never> {
+    const rules = { allowKeywords: ALLOW_KEYWORDS };
+    const { allowKeywords = [] } = checkOptions(`JsonSchema.${kind}()`, options, rules, POLICY);
+
+    const root = JsonSchema.#withPartsInlined(source as Schema, []);
+    const schema = new JsonSchema<never>(root, { allowKeywords, checkFormats: true });
+    schema.#kind = kind;
+    audit(schema.#documents, [findOtherType], allowKeywords);
+    return schema;
   }
 
   /** Returns a source in which each `JsonSchema` is replaced by its own source. */
-  static #withPartsInlined(source: Schema): Schema {
-    if (source instanceof JsonSchema) {
-      const root = source.#source;
-      const advice = "would lead elsewhere: a schema that has a $ref cannot be a part of another";
-      refuse(audit(root, (keyword) => keyword === "$ref" ? advice : undefined));
-      return root;
-    }
-    return isPlainObject(source) ? mapSubschemas(source, JsonSchema.#withPartsInlined) : source;
-  }
-
-  get #isDraft07(): boolean {
-    return this.#documents.resourceOf(this.#documents.root).dialect.draft === "07";
+  static #withPartsInlined(source: Schema, path: readonly string[]): Schema {
+    if (source instanceof JsonSchema) return moveSchema(source.#source, path);
+    if (!isPlainObject(source)) return source;
+    return mapSubschemas(
+      source,
+      (inner, steps) => JsonSchema.#withPartsInlined(inner, [...path, ...steps]),
+    );
   }
 
   /** The schema in the keywords of draft 2020-12. */
   get #source(): Schema {
-    const { root } = this.#documents;
-    return this.#upgraded ??= this.#isDraft07 ? upgradeSchema(root) : root;
+    return this.#upgraded ??= this.#documents.upgradeRoot();
   }
 
   /**
@@ -481,12 +471,9 @@ function checkAgainstMetaschemas(documents: SchemaDocuments): void {
   report("The schema", issuesIn(documents.root)[0]);
   // Published definitions have slips such as `"description": null`, which change no verdict.
   const matters = ({ path }: SchemaIssue) => !leadsToInert(tokensOf(path));
-  for (const [reference, target] of documents.references()) {
-    report(`The schema "${reference}"`, issuesIn(target).find(matters));
+  for (const [schema] of documents.reachable()) {
+    for (const [reference, target] of documents.referencesOf(schema)) {
+      report(`The schema "${reference}"`, issuesIn(target).find(matters));
+    }
   }
-}
-
-function refuse(findings: string[]): void {
-  if (findings.length === 0) return;
-  throw new JsonSchemaError("invalid", `The schema is wrong: ${findings.join("; ")}`);
 }

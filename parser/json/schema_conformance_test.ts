@@ -1,7 +1,7 @@
 /** JSON-Schema-Test-Suite (json-schema-org), drafts 2020-12 and 07: every required case. */
 import { assertEquals } from "@std/assert";
 import { SUITES } from "../../_internal/testing/suites.ts";
-import { FORMATS } from "./_schema_formats.ts";
+import { STANDARD_FORMATS } from "./_schema_formats.ts";
 import { compilingAt } from "./_test_both_ways.ts";
 import { parse } from "./parse.ts";
 import { JsonSchema } from "./schema.ts";
@@ -62,7 +62,7 @@ for (const { draft, folder, leastCases, way, calls } of RUNS) {
             try {
               const compiled = compilingAt(
                 calls,
-                () => new JsonSchema(schema, { documents, draft }),
+                () => new JsonSchema(schema, { documents, draft, allowKeywords: true }),
               );
               const issues = compiled.validate(test.data);
               const exact = parse(JSON.stringify(test.data), { numbers: "source" });
@@ -89,7 +89,7 @@ Deno.test({
   fn() {
     const failures: string[] = [];
     let count = 0;
-    for (const format of FORMATS.keys()) {
+    for (const format of STANDARD_FORMATS.keys()) {
       const schema = JsonSchema.strict({ format });
       const file = `${ROOT}/tests/draft2020-12/optional/format/${format}.json`;
       for (const group of JSON.parse(Deno.readTextFileSync(file)) as Group[]) {

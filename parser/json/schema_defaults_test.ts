@@ -1,4 +1,4 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { testBothWays } from "./_test_both_ways.ts";
 import { JsonSchema } from "./mod.ts";
 
@@ -48,11 +48,6 @@ testBothWays("A default does not replace a member that is not enumerable", () =>
     assertEquals(schema.parse(hiding("admin")).role, "admin");
     assertEquals(schema["~standard"].validate(hiding(5)).issues.length, 1);
   }
-});
-
-Deno.test("`JsonSchema.typed()` refuses a default that it would have to leave out", () => {
-  const source = { properties: { port: { type: "integer", default: "80" } } };
-  assertThrows(() => JsonSchema.typed(source), Error, "breaks its own schema");
 });
 
 testBothWays(

@@ -5,6 +5,7 @@ import { Ajv } from "npm:ajv@8.21.0";
 import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { Applicable, pathsOf } from "./_test_applicable.ts";
 import { compilingAt } from "./_test_both_ways.ts";
@@ -27,7 +28,7 @@ const ANNOTATIONS = [
   ...["title", "description", "deprecated", "readOnly", "examples"],
   ...["contentEncoding", "contentMediaType", "contentSchema"],
 ];
-/** `strict()` refuses references that need these. The published suite has their cases. */
+/** The published suite has the cases of these. */
 const ANCHORS = ["$anchor", "$dynamicAnchor", "$dynamicRef"];
 
 function keywordsOf(ajv, parts) {
@@ -53,7 +54,7 @@ function runCases(check) {
   return seen;
 }
 
-/** `strict()` refuses a default that breaks its own schema. */
+/** A default that breaks its own schema would make most values invalid. */
 function dropBrokenDefaults(schema, judge, pointer = "#") {
   if (typeof schema !== "object" || schema === null) return;
   if ("default" in schema && !judge.isValid(schema.default, pointer)) delete schema.default;
@@ -87,30 +88,23 @@ ifAllowed.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten fo
   if (IS_SHORT_FORM) assert(seen.valid > CASES && seen.invalid > CASES, JSON.stringify(seen));
 });
 
-ifAllowed.test("`JsonSchema` reads a schema without `$schema` as Ajv does, or refuses it (seeded)", () => {
+ifAllowed.test("`JsonSchema` reads a schema without `$schema` as Ajv does (seeded)", () => {
   const ajv = new Ajv(AJV_OPTIONS);
-  const seen = runCases((random, name, see) => {
+  runCases((random, name) => {
     const source = drawSchema(random, KEYWORDS_07, { dependencies: 0.4 });
     const judge = new Applicable(ajv, source);
-    let schema;
-    try {
-      schema = new JsonSchema(source, { checkFormats: true });
-    } catch (error) {
-      // Only a list in `items` has another meaning in draft 2020-12.
-      return assert(/items/.test(error.message), `${name}: ${error}`);
-    }
+    const schema = new JsonSchema(source, { checkFormats: true });
 
     for (let count = 0; count < VALUES_PER_CASE; count++) {
       const value = drawValue(random, source);
       const context = `${name}: ${JSON.stringify({ source, value })}`;
       assertEquals(schema.isValid(value), judge.isValid(value), context);
     }
-    see("read");
   });
-  if (IS_SHORT_FORM) assert(seen.read > CASES / 2, JSON.stringify(seen));
 });
 
 ifAllowed.test("`JsonSchema.strict()` removes exactly what no applicable schema declares or leaves open (seeded)", () => {
+  const refusals = new RefusalCounter("valid values that a strict schema reduces");
   const ajv = new Ajv2020(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {
     const source = drawSchema(random, judgedKeywords(random, KEYWORDS_2020), { default: 0 });
@@ -120,23 +114,27 @@ ifAllowed.test("`JsonSchema.strict()` removes exactly what no applicable schema 
     for (let count = 0; count < VALUES_PER_CASE; count++) {
       const value = drawValue(random, source);
       let expected = value;
-      while (judge.isValid(expected)) {
+      while (judge.isValid(expected) && !judge.losesKey(expected)) {
         const reduced = judge.reduce(expected);
         if (pathsOf(reduced).length === pathsOf(expected).length) break;
         expected = reduced;
       }
 
       const context = `${name}: ${JSON.stringify({ source, value })}`;
-      assertEquals(validate(value).value, judge.isValid(expected) ? expected : undefined, context);
-      if (judge.isValid(expected)) see(expected === value ? "whole" : "reduced");
+      const isAccepted = judge.isValid(expected) && !judge.losesKey(expected);
+      assertEquals(validate(value).value, isAccepted ? expected : undefined, context);
+      if (isAccepted) see(expected === value ? "whole" : "reduced");
+      if (judge.isValid(value)) refusals.count({ isRefused: !isAccepted });
     }
   });
+  refusals.check(100);
   if (IS_SHORT_FORM) {
     assert(seen.whole > CASES / 2 && seen.reduced > CASES / 2, JSON.stringify(seen));
   }
 });
 
 ifAllowed.test("`JsonSchema.strict()` returns a valid value, which a second pass does not change (seeded)", () => {
+  const refusals = new RefusalCounter("valid values that a strict schema completes");
   const ajv = new Ajv2020(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {
     const source = drawSchema(random, judgedKeywords(random, KEYWORDS_2020), { default: 0.7 });
@@ -150,6 +148,7 @@ ifAllowed.test("`JsonSchema.strict()` returns a valid value, which a second pass
       const context = `${name}: ${JSON.stringify({ source, value })}`;
       const result = validate(value);
       assertEquals(value, before, context);
+      if (judge.isValid(value)) refusals.count({ isRefused: result.issues !== undefined });
       if (result.issues !== undefined) continue;
 
       assert(judge.isValid(value) && judge.isValid(result.value), context);
@@ -159,5 +158,6 @@ ifAllowed.test("`JsonSchema.strict()` returns a valid value, which a second pass
       if (pathsOf(result.value).some((path) => !pathsOf(value).includes(path))) see("filled");
     }
   });
+  refusals.check(100);
   if (IS_SHORT_FORM) assert(seen.filled > CASES / 8, JSON.stringify(seen));
 });

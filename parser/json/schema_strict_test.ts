@@ -17,24 +17,20 @@ testBothWays("`JsonSchema.strict()` refuses a check that would be off", () => {
       { properties: { a: { anyOf: [true, { nullable: true }] } } },
       '"/properties/a/anyOf/1/nullable"',
     ],
-    [{ $defs: { a: { items: { dependencies: {} } } } }, '"/$defs/a/items/dependencies"'],
     [{ format: "e-mail" }, '"/format" is "e-mail", which cannot be checked'],
     [{ format: "idn-email" }, "cannot be checked"],
     [{ type: "array", minLength: 1 }, 'only to the type "string"'],
     [{ then: A }, 'without "if"'],
     [{ maxContains: 1 }, 'without "contains"'],
-    [{ pattern: "(" }, "not a regular expression"],
-    [{ patternProperties: { "(": true } }, "not a regular expression"],
-    [{ $ref: "#/$defs/a" }, "leads to no schema"],
-    [{ $ref: "#/x-a", "x-a": { minlength: 1 } }, '"#/$defs/NAME"'],
+    [{ pattern: "(" }, "The pattern of the schema is wrong"],
+    [{ patternProperties: { "(": true } }, "The pattern of the schema is wrong"],
     [{ $dynamicRef: "#a" }, "not supported"],
-    [{ items: { $id: "https://example.com/a" } }, "only at the root"],
-    [{ properties: { a: { type: "string", default: null } } }, "breaks its own schema"],
   ];
   for (const [schema, message] of cases) {
     const error = assertThrows(() => JsonSchema.strict(schema), JsonSchemaError, message);
     assertEquals(error.code, "invalid");
   }
+  assertThrows(() => JsonSchema.strict({ $ref: "#/$defs/a" }), JsonSchemaError, "to no schema");
 });
 
 testBothWays(
@@ -71,7 +67,7 @@ testBothWays("`JsonSchema.strict()` keeps exactly the declared properties", () =
     [{ ...A, not: { properties: { admin: STRING }, required: ["admin"] } }, all, a],
     [{ additionalProperties: A }, { x: all }, { x: a }],
     [{ unevaluatedProperties: A }, { x: all }, { x: a }],
-    [{ patternProperties: { "^x": A } }, { x1: all, y: 1 }, { x1: a }],
+    [{ patternProperties: { "^x": A } }, { x1: all }, { x1: a }],
     [{ ...A, additionalProperties: true }, all, all],
     [{ type: "object" }, all, all],
     [{ properties: { size: { default: 20 } } }, all, { size: 20 }],
@@ -147,9 +143,7 @@ testBothWays(
     assertEquals(typed({ format: "email" }).isValid({ to: "no" }), false);
     assertEquals(typed(JsonSchema.typed({ type: "number" })).isValid(value), false);
 
-    const unchecked = [{ minLenght: 1 }, { format: "emial" }, { format: "binary" }, {
-      dependencies: {},
-    }];
+    const unchecked = [{ minLenght: 1 }, { format: "emial" }, { type: "array", minLength: 1 }];
     for (const to of unchecked) assertThrows(() => typed(to), Error, Object.keys(to)[0]);
   },
 );
@@ -159,7 +153,6 @@ testBothWays("`new JsonSchema()` checks `dependencies`, and that a number is fin
     dependencies: { card: ["cvc"], gift: { required: ["to"] } },
     dependentRequired: { card: ["name"] },
     dependentSchemas: { gift: { required: ["from"] } },
-    misspelt: true,
   });
   const missing = (value: object) =>
     card.validate(value).map(({ message }) => message.split('"')[1]);
@@ -180,8 +173,8 @@ testBothWays("`JsonSchema.strict()` takes another schema as a part, and no other
   assertEquals(validate([{ id: 1, admin: true }]), { value: [{ id: 1 }] });
   assertEquals("issues" in validate([{ id: "no" }]), true);
 
-  const tree = JsonSchema.strict({ type: "object", properties: { next: { $ref: "#" } } });
-  assertThrows(() => JsonSchema.strict({ not: tree }), Error, "has a $ref");
+  const anchored = JsonSchema.strict({ $anchor: "a", items: { $ref: "#a" } });
+  assertThrows(() => JsonSchema.strict({ not: anchored }), Error, 'give this part an "$id"');
   assertThrows(() => JsonSchema.strict({ items: new Map() }), Error, "not a plain object");
 });
 
@@ -298,7 +291,6 @@ testBothWays("`JsonSchema.strict()` knows the formats of OpenAPI 3.1", () => {
     const schema = JsonSchema.strict({ type, format });
     assertEquals([schema.isValid(valid), schema.isValid(invalid)], [true, false], format);
   }
-  assertThrows(() => JsonSchema.strict({ ...STRING, format: "int32" }), Error, 'type "number"');
 });
 
 testBothWays("`JsonSchema.strict()` reads draft-07, and refuses what that draft ignores", () => {
@@ -403,7 +395,6 @@ testBothWays("a typed or strict schema checks the keywords for content, or refus
       assertEquals([...valid, ...invalid].filter((text) => schema.isValid(text)), valid);
     }
     assertThrows(() => make({ contentEncoding: "base46" }), Error, "cannot be checked");
-    assertThrows(() => make({ contentSchema: { type: "object" } }), Error, "is not checked");
   }
   assertEquals(new JsonSchema({ contentEncoding: "base64" }).isValid("?"), true);
 });

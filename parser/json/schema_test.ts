@@ -81,7 +81,7 @@ testBothWays("`JsonSchema` follows values down, and numbers of any size", () => 
 });
 
 testBothWays("`JsonSchema()` checks each schema that a reference leads to", () => {
-  const wrong = { items: [{ type: "string" }] };
+  const wrong = { items: "string" };
   const uri = "https://example.com/a.json";
   const makers = [
     () => new JsonSchema({ $ref: "#/definitions/p", definitions: { p: wrong } }),
@@ -160,7 +160,7 @@ testBothWays("`JsonSchema` reads draft-07 by `$schema` or by the option `draft`"
 testBothWays("`JsonSchema` checks the formats that it knows under `checkFormats`", () => {
   const isValid = (format: string, checkFormats = false) =>
     new JsonSchema({ format }, checkFormats ? { checkFormats } : {}).isValid("no");
-  assertEquals([isValid("email"), isValid("email", true), isValid("color", true)], [
+  assertEquals([isValid("email"), isValid("email", true), isValid("color")], [
     true,
     false,
     true,

@@ -10,7 +10,7 @@ import { tryCompileFunction } from "../../../_internal/generated_code.ts";
 import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import type { Strictness } from "../_schema_assertions.ts";
 import type { SchemaDocuments } from "../_schema_documents.ts";
-import { type Schema, subschemasOf } from "../_schema_keywords.ts";
+import { isCheck, type Schema, subschemasOf } from "../_schema_keywords.ts";
 import { MAX_COMPILED_DEPTH, Run } from "./_run.ts";
 
 /** A generated function. */
@@ -33,10 +33,6 @@ export const EACH_MEMBER = `for (const name in value) {
   if (!hasOwnProperty.call(value, name)) return;
   const member = value[name];`;
 
-const ANNOTATION = new RegExp(
-  "^(?:x-.*|\\$(?:comment|defs|id|schema)|contentMediaType|default|definitions|" +
-    "deprecated|description|discriminator|examples?|externalDocs|(?:read|write)Only|title|xml)$",
-);
 const PLAIN_KEYWORD =
   /^(?:type|const|enum|format|contentEncoding|pattern|items|(?:additionalP|p)roperties|required)$/;
 const LIMIT =
@@ -89,7 +85,7 @@ function isPlainKeyword(keyword: string): boolean {
 }
 
 function checksOf(keywords: Keywords): string[] {
-  return Object.keys(keywords).filter((keyword) => !ANNOTATION.test(keyword));
+  return Object.keys(keywords).filter(isCheck);
 }
 
 /** The source of some functions, and the values that they refer to. */

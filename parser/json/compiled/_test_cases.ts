@@ -3,7 +3,7 @@
 import { Random } from "../../../_internal/random.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { drawSchema, drawValue, KEYWORDS_2020_12 } from "../_test_schemas.ts";
-import { JsonNumber, JsonSchema, JsonSchemaError } from "../mod.ts";
+import { JsonNumber } from "../mod.ts";
 
 export { CALLS_BEFORE_COMPILING } from "./when_hot.ts";
 
@@ -59,13 +59,6 @@ export function* drawCases() {
     const chances = { required: 0.6, oneOf: 0.15, anyOf: 0.15, const: 0.1, default: 0.1 };
     const drawn = drawSchema(random, random.chance(0.8) ? COMPILED : KEYWORDS_2020_12, chances);
     const source = random.chance(0.8) ? withBareUnions(drawn) : drawn;
-    try {
-      JsonSchema.strict(source);
-    } catch (error) {
-      // A drawn default may break its schema.
-      if (error instanceof JsonSchemaError) continue;
-      throw error;
-    }
 
     const values = Array.from({ length: VALUES_PER_CASE }, () => {
       const value = drawValue(random, source);

@@ -1,6 +1,5 @@
 /** Generates the code that finds the only alternative of a union which a value may fit. */
 import type { Keywords } from "../../../_internal/declared_properties.ts";
-import { audit } from "../_schema_audit.ts";
 import type { Schema } from "../_schema_keywords.ts";
 import { allows, literal, type Program, propertiesOf, requiredOf } from "./_program.ts";
 import { isAmong, isScalar, literalsOf } from "./_scalars.ts";
@@ -23,12 +22,11 @@ export class Unions {
 
   constructor(program: Program) {
     this.#program = program;
-    audit(program.documents.root, (keyword, schema) => {
-      for (const [name, inner] of keyword === "properties" ? propertiesOf(schema) : []) {
+    for (const [schema] of program.documents.reachable()) {
+      for (const [name, inner] of propertiesOf(schema)) {
         if (program.chainOf(inner).some((link) => "default" in link)) this.#defaulted.add(name);
       }
-      return undefined;
-    });
+    }
   }
 
   /**
