@@ -90,6 +90,8 @@ export const findUnsupported: Rule = (keyword, schema, documents) => {
   }
 
   if (keyword === "$dynamicRef") return 'is not supported (use "$ref")';
-  const isForText = schema.format === "binary" && KEYWORDS_BY_TYPE.string!.includes(keyword);
-  return isForText ? 'is not checked, since the format "binary" stands for a file' : undefined;
+  if (keyword !== "format" || schema.format !== "binary") return undefined;
+
+  const ignored = KEYWORDS_BY_TYPE.string!.find((name) => name in schema);
+  return ignored && `is "binary", so the value is a file, for which "${ignored}" is not checked`;
 };

@@ -1,4 +1,4 @@
-/** Adds the `default` of each absent property to a value that satisfies its schema. */
+/** Adds the `default` of each absent property to a value that has been evaluated. */
 import { hasMember, type SchemaReader, unionsOf } from "../../_internal/declared_properties.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { defineMember } from "../../_internal/records.ts";

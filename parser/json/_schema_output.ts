@@ -28,13 +28,14 @@ const UNMATCHED_KEY: Problem = {
   describe: () => "must have a name that matches a pattern of its object",
 };
 
-/** Adds the defaults to a valid value, and checks it again, since they may meet a condition. */
-export function typedOutput(
+/** Adds the defaults to a value that has been evaluated, and checks it again with them. */
+export function completedOutput(
   documents: SchemaDocuments,
   evaluation: Evaluation,
-  valid: unknown,
+  given: unknown,
+  isStrict: boolean,
 ): SchemaOutput {
-  const value = withDefaults(documents, evaluation, valid, false);
+  const value = withDefaults(documents, evaluation, given, isStrict);
   return { value, problems: evaluation.problemsOf(documents.root, value) };
 }
 

@@ -17,7 +17,7 @@ import { DeepValueError, Evaluation, type EvaluationOptions } from "./_schema_ev
 import { isEverydaySchema } from "./_schema_everyday.ts";
 import { isSchema, leadsToInert, mapSubschemas, type Schema } from "./_schema_keywords.ts";
 import { METASCHEMAS, SCHEMA_07, SCHEMA_2020_12 } from "./_schema_meta.ts";
-import { type SchemaOutput, strictOutput, typedOutput } from "./_schema_output.ts";
+import { completedOutput, type SchemaOutput, strictOutput } from "./_schema_output.ts";
 import { moveSchema } from "./_schema_parts.ts";
 import { issuesOf, type SchemaIssue } from "./_schema_problems.ts";
 import type { StrictInstance, TypeNames } from "./_schema_types.ts";
@@ -213,7 +213,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
   /**
    * Reads a schema that is written out in the program, and infers the type of its values from `type`, `properties`, `required`,
    * `items`, `enum`, `const`, `anyOf` and `oneOf`. In `parse()` and as a Standard Schema, it adds the `default` of each
-   * absent property to a copy of a valid value.
+   * absent property to a copy of the value.
    *
    * Unlike {@linkcode JsonSchema.strict}, it keeps undeclared properties.
    *
@@ -428,9 +428,14 @@ export class JsonSchema<Value = unknown, Output = Value> {
     const evaluation = this.#newEvaluation();
     try {
       const problems = evaluation.problemsOf(this.#documents.root, value);
-      if (problems.length > 0 || this.#kind === "loaded") return { value, problems };
-      const outputOf = this.#kind === "strict" ? strictOutput : typedOutput;
-      return outputOf(this.#documents, evaluation, value);
+      if (this.#kind === "loaded") return { value, problems };
+      if (this.#kind === "typed") return completedOutput(this.#documents, evaluation, value, false);
+      if (problems.length === 0) return strictOutput(this.#documents, evaluation, value);
+
+      // The defaults may supply a required property.
+      const completed = completedOutput(this.#documents, evaluation, value, true);
+      if (completed.problems.length > 0) return completed;
+      return strictOutput(this.#documents, evaluation, completed.value);
     } catch (error) {
       if (!(error instanceof DeepValueError)) throw error;
       return { value, problems: [{ keyword: "$ref", describe: () => "is nested too deeply" }] };

@@ -31,6 +31,15 @@ testBothWays("`JsonSchema.typed()` adds defaults to a copy of the value", () => 
   }
 });
 
+testBothWays("A default supplies a required property", () => {
+  const source = { ...PAGE, required: ["size", "id"] };
+  for (const schema of [JsonSchema.typed(source), JsonSchema.strict(source)]) {
+    assertEquals(schema.parse({ id: 1 }), { id: 1, size: 20 });
+    assertEquals(check(schema, {}).issues.length, 1);
+    assertEquals(schema.isValid({ id: 1 }), false);
+  }
+});
+
 testBothWays("Values do not share a default", () => {
   const schema = JsonSchema.typed({ properties: { tags: { default: [] } } });
   (check(schema, {}) as { value: { tags: string[] } }).value.tags.push("changed");
