@@ -1,4 +1,4 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { testBothWays } from "./_test_both_ways.ts";
 import { JsonSchema } from "./mod.ts";
 
@@ -31,6 +31,15 @@ testBothWays("`JsonSchema.typed()` adds defaults to a copy of the value", () => 
   }
 });
 
+testBothWays("A default supplies a required property", () => {
+  const source = { ...PAGE, required: ["size", "id"] };
+  for (const schema of [JsonSchema.typed(source), JsonSchema.strict(source)]) {
+    assertEquals(schema.parse({ id: 1 }), { id: 1, size: 20 });
+    assertEquals(check(schema, {}).issues.length, 1);
+    assertEquals(schema.isValid({ id: 1 }), false);
+  }
+});
+
 testBothWays("Values do not share a default", () => {
   const schema = JsonSchema.typed({ properties: { tags: { default: [] } } });
   (check(schema, {}) as { value: { tags: string[] } }).value.tags.push("changed");
@@ -48,11 +57,6 @@ testBothWays("A default does not replace a member that is not enumerable", () =>
     assertEquals(schema.parse(hiding("admin")).role, "admin");
     assertEquals(schema["~standard"].validate(hiding(5)).issues.length, 1);
   }
-});
-
-Deno.test("`JsonSchema.typed()` refuses a default that it would have to leave out", () => {
-  const source = { properties: { port: { type: "integer", default: "80" } } };
-  assertThrows(() => JsonSchema.typed(source), Error, "breaks its own schema");
 });
 
 testBothWays(
