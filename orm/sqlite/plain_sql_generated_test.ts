@@ -1,12 +1,14 @@
 // @ts-nocheck Expressions are made at run time.
 import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { memory, postgres, raw } from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { fill, isRefusal, outcomeOf, POSITIONS, TYPES } from "../testdata/plain_expressions.ts";
 
 const EXPRESSIONS_PER_SEED = 120;
+const REFUSED_PERCENT = 55.9;
 /** Among fewer expressions of fresh seeds, the share may be missed by chance. */
 const MIN_SAMPLE = 1_000;
 const MIN_AGREED_SHARE = 1 / 3;
@@ -93,7 +95,7 @@ function drawExpression(pick, forms, type, depth, hasColumns) {
 }
 
 /** Compares the expressions of a seed, and returns their descriptions by verdict. */
-async function compareExpressions(seed, { lite, server, forms }) {
+async function compareExpressions(seed, { lite, server, forms, refusals }) {
   const random = randomIntegers(seed);
   const pick = (list) => list[random(Math.max(1, list.length))];
   const found = { agreed: [], refused: [], differed: [] };
@@ -113,6 +115,7 @@ async function compareExpressions(seed, { lite, server, forms }) {
     found[ours.text === theirs.text ? "agreed" : isRefused ? "refused" : "differed"].push(
       `${position} as ${target().definition.kind}: ${text}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`,
     );
+    refusals.count({ isRefused });
     count++;
   }
   return found;
@@ -126,9 +129,15 @@ postgresTest(
     await Promise.all([fill(lite), fill(server)]);
     const forms = await formsOf(server, lite);
 
+    const refusals = new RefusalCounter("plain expressions on SQLite");
     const total = { compared: 0, agreed: 0 };
     for (const seed of drawSeeds(1)) {
-      const { agreed, differed } = await compareExpressions(seed, { lite, server, forms });
+      const { agreed, differed } = await compareExpressions(seed, {
+        lite,
+        server,
+        forms,
+        refusals,
+      });
       const shortest = differed.sort((a, b) => a.indexOf("\n") - b.indexOf("\n")).slice(0, 50);
       assertEquals(differed.length, 0, `seed ${seed}\n${shortest.join("\n")}`);
       total.compared += EXPRESSIONS_PER_SEED;
@@ -137,6 +146,7 @@ postgresTest(
 
     const figures = `${forms.length} forms: ${total.agreed} of ${total.compared} agreed`;
     console.log(figures);
+    refusals.check(REFUSED_PERCENT);
     if (IS_SHORT_FORM || total.compared >= MIN_SAMPLE) {
       assert(total.agreed >= total.compared * MIN_AGREED_SHARE, figures);
     }

@@ -93,7 +93,7 @@ async function filledTable(orm, db, choices, name, parts, side) {
 }
 
 /** Runs one case with the functions of `orm`, and returns the ways that differ from JavaScript. */
-export async function checkKeyForms(orm, db, choices) {
+export async function checkKeyForms(orm, db, choices, refusals) {
   const parts = Array.from({ length: choices.pick([1, 1, 2]) }, () => drawPart(choices));
   await db.script("DROP TABLE IF EXISTS parents; DROP TABLE IF EXISTS children");
   const [parents, parentRows] = await filledTable(orm, db, choices, "parents", parts, 0);
@@ -114,7 +114,9 @@ export async function checkKeyForms(orm, db, choices) {
     const expected = groups.map(of);
     const actual = await read().catch((error) => `${error.code}: ${error.message}`);
     const mayRefuse = IN_SQL.includes(uses[0]) && parts.some(({ sides }) => sides[0] !== sides[1]);
-    if (mayRefuse && String(actual).startsWith("bad_query: Cannot pair")) continue;
+    const isRefused = String(actual).startsWith("bad_query: Cannot pair");
+    refusals.count({ isRefused });
+    if (mayRefuse && isRefused) continue;
 
     if (!isDeepStrictEqual(actual, expected)) {
       faults.push({ text: `${uses} of ${forms.join(", ")}`, actual, expected });

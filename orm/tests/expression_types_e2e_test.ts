@@ -5,6 +5,7 @@ import { fromFileUrl } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import * as orm from "../mod.ts";
@@ -18,6 +19,7 @@ import {
 } from "../testdata/random_expressions.ts";
 
 const CASES_PER_FUNCTION = IS_SOAK ? 12 : 4;
+const REFUSED_PERCENT = 0;
 const MIN_COMPILED_SHARE = 3 / 4;
 /** Among fewer expressions of fresh seeds, a function or the share may be missed by chance. */
 const MIN_SAMPLE = 3_000;
@@ -139,7 +141,7 @@ async function typeErrorsOf(lines) {
 }
 
 /** Checks the expressions of a seed. Returns those that ran, and those that also compiled. */
-async function checkExpressions(db, seed) {
+async function checkExpressions(db, seed, refusals) {
   const random = randomIntegers(seed);
   const lines = [...PRELUDE];
   const cases = [];
@@ -154,9 +156,11 @@ async function checkExpressions(db, seed) {
         values = await valuesOf(db, drawn.sql);
       } catch (error) {
         if (error.code !== "bad_value" && error.code !== "bad_query") throw error;
+        refusals.count({ isRefused: true });
         continue;
       }
 
+      refusals.count({ isRefused: false });
       cases.push({ name, at: lines.length });
       lines.push(
         `{ ${drawer.declarations()} const x = ${code};`,
@@ -185,14 +189,16 @@ ifAllowed.test("The values of random expressions fit their types (seeded)", asyn
   await fill(db);
 
   const missed = new Set(Object.keys(FUNCTIONS));
+  const refusals = new RefusalCounter("calls of functions");
   const total = { cases: 0, compiled: 0 };
   for (const seed of drawSeeds(1)) {
-    const { cases, compiled } = await checkExpressions(db, seed);
+    const { cases, compiled } = await checkExpressions(db, seed, refusals);
     for (const { name } of compiled) missed.delete(name);
     total.cases += cases.length;
     total.compiled += compiled.length;
   }
 
+  refusals.check(REFUSED_PERCENT);
   if (IS_SHORT_FORM || total.cases >= MIN_SAMPLE) {
     assertEquals([...missed], []);
     assert(total.compiled >= total.cases * MIN_COMPILED_SHARE, JSON.stringify(total));

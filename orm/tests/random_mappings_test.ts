@@ -1,6 +1,7 @@
 // @ts-nocheck Tables and expressions are made at run time.
 /** A column's type holds in every feature, whatever its mapping and its collation. */
 import { assertEquals } from "@std/assert";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import * as columns from "../column.ts";
 import * as expressions from "../expressions.ts";
@@ -19,6 +20,9 @@ import {
 import { checkWrappedValues } from "../testdata/random_wrapped_values.ts";
 import * as arithmetic from "../values/arithmetic.ts";
 import * as dates from "../values/dates.ts";
+
+const REFUSED_READS_PERCENT = 19.2;
+const REFUSED_ARITHMETIC_PERCENT = 17.3;
 
 /** These take conditions, orders, a plain text or nothing, or only prepare another's operand. */
 const WITHOUT_COLUMN = [
@@ -65,11 +69,13 @@ databaseTest(
   "A relation pairs keys that store one value in different ways (seeded)",
   async (db) => {
     const covered = new Set();
+    const refusals = new RefusalCounter("reads of relations");
     for (const seed of drawSeeds(KEY_FORM_SEEDS)) {
-      const [fault] = await checkKeyForms(orm, db, new Choices(seed, covered));
+      const [fault] = await checkKeyForms(orm, db, new Choices(seed, covered), refusals);
       assertEquals(fault?.actual, fault?.expected, `seed ${seed}: ${fault?.text}`);
     }
 
+    refusals.check(REFUSED_READS_PERCENT);
     assertCovered(covered, KEY_FORMS.flatMap(({ forms }) => forms.map(({ name }) => name)));
   },
   { onEngine: false },
@@ -77,6 +83,7 @@ databaseTest(
 
 databaseTest("An expression on a mapped column gives the program's values (seeded)", async (db) => {
   const covered = new Set();
+  const refusals = new RefusalCounter("calculations on mapped columns");
   for (const seed of drawSeeds(ARITHMETIC_SEEDS)) {
     const [fault] = await checkWrappedValues(
       { ...orm, ...expressions },
@@ -87,6 +94,7 @@ databaseTest("An expression on a mapped column gives the program's values (seede
 
     for (const result of await checkArithmetic(orm, db, new Choices(seed, covered))) {
       const { outcome, mayRefuse, actual, expected, text } = result;
+      refusals.count({ isRefused: outcome === "refused" });
       if (outcome === "right" || (outcome === "refused" && mayRefuse)) continue;
       assertEquals(
         { outcome, actual },
@@ -96,6 +104,7 @@ databaseTest("An expression on a mapped column gives the program's values (seede
     }
   }
 
+  refusals.check(REFUSED_ARITHMETIC_PERCENT);
   assertCovered(covered, [
     ...functionsOf(expressions, arithmetic, dates).filter((name) => !WITHOUT_COLUMN.includes(name)),
     ...typesOn(db),

@@ -1,6 +1,7 @@
 // @ts-nocheck Expressions are made at run time.
 import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { DatabaseError, memory, postgres } from "../mod.ts";
 import * as models from "../models/mod.ts";
@@ -10,6 +11,7 @@ import { allowQueries, POSITIONS, prepare, things } from "../testdata/expression
 import { AGGREGATES, Drawer, SCALARS, WINDOW_FUNCTIONS } from "../testdata/random_expressions.ts";
 
 const EXPRESSIONS_PER_SEED = 150;
+const REFUSED_PERCENT = 2;
 /** Among fewer expressions of fresh seeds, a function or the share may be missed by chance. */
 const MIN_SAMPLE = 5_000;
 const MAX_REFUSED_SHARE = 1 / 20;
@@ -82,7 +84,7 @@ function verdictOf(ours, theirs) {
 }
 
 /** Compares the expressions of a seed, and removes their functions and columns from `unused`. */
-async function compareExpressions(seed, { lite, server, unused }) {
+async function compareExpressions(seed, { lite, server, unused, refusals }) {
   // A statement takes only selects of its own database, so each gets the same expression anew.
   const sides = [lite, server].map((db) => ({ db, random: randomIntegers(seed) }));
   const positions = Object.entries(POSITIONS);
@@ -98,7 +100,9 @@ async function compareExpressions(seed, { lite, server, unused }) {
     });
 
     const [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, twin)]);
-    found[verdictOf(ours, theirs)]
+    const verdict = verdictOf(ours, theirs);
+    if (verdict !== "invalid") refusals.count({ isRefused: verdict === "refused" });
+    found[verdict]
       .push(`${position}: ${drawn.code}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`);
   }
   return found;
@@ -112,16 +116,22 @@ postgresTest(
     await Promise.all([prepare(lite), prepare(server)]);
 
     const unused = new Set([...DRAWN, ...Object.keys(COLUMNS)]);
+    const refusals = new RefusalCounter("expressions on SQLite");
     const total = { compared: 0, refused: 0 };
     for (const seed of drawSeeds(1)) {
-      const { refused, differed } = await compareExpressions(seed, { lite, server, unused });
+      const { refused, differed } = await compareExpressions(seed, {
+        lite,
+        server,
+        unused,
+        refusals,
+      });
       assertEquals(differed.slice(0, 10).join("\n"), "", `seed ${seed}`);
       total.compared += EXPRESSIONS_PER_SEED;
       total.refused += refused.length;
     }
 
     const figures = `${total.compared - total.refused} agreed, ${total.refused} refused`;
-    console.log(figures);
+    refusals.check(REFUSED_PERCENT);
     if (IS_SHORT_FORM || total.compared >= MIN_SAMPLE) {
       assert(total.refused <= total.compared * MAX_REFUSED_SHARE, figures);
     }

@@ -2,12 +2,14 @@
  * Draws guards and a change of the models, and checks on PostgreSQL that the change alters nothing else.
  */
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { RefusalCounter } from "../../../_internal/testing/refusals.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import * as orm from "../../mod.ts";
 import { postgresTest } from "../../postgres/_test_cluster.ts";
 import { Rig } from "./_test_rig.ts";
 import { type Case, describeCase, drawCase, namedBy, shrink, without } from "./_test_draw.ts";
 
+const REFUSED_PERCENT = 0;
 const MAX_REFUSED_SHARE = 0.1;
 const MIN_HIDING_SHARE = 0.3;
 /** Fewer cases say nothing about shares. */
@@ -22,6 +24,7 @@ async function explain(rig: Rig, seed: number, drawn: Case): Promise<string> {
 postgresTest("A migration changes only what the models have changed (seeded)", async () => {
   await using rig = await Rig.open(orm);
   const counts = { cases: 0, refused: 0, hidingRows: 0, guards: 0 };
+  const refusals = new RefusalCounter("migrations");
 
   for (const seed of drawSeeds(MIN_CASES)) {
     const drawn = drawCase(seed);
@@ -36,6 +39,7 @@ postgresTest("A migration changes only what the models have changed (seeded)", a
       console.log(`Seed ${seed} is refused at ${refusal}`);
     }
 
+    refusals.count({ isRefused: refusal !== undefined });
     counts.cases++;
     counts.guards += drawn.guards.length;
     if (refusal !== undefined) counts.refused++;
@@ -43,6 +47,7 @@ postgresTest("A migration changes only what the models have changed (seeded)", a
   }
 
   console.log(counts);
+  refusals.check(REFUSED_PERCENT);
   if (counts.cases < MIN_CASES) return;
   assert(counts.refused <= counts.cases * MAX_REFUSED_SHARE, "Too many cases were refused");
   assert(counts.hidingRows >= counts.cases * MIN_HIDING_SHARE, "Too few cases isolate the tenants");
