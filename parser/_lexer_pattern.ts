@@ -1,5 +1,5 @@
 /**
- * The syntax of a lexer's patterns.
+ * The patterns that a lexer's automaton can match. Any other is left to its `RegExp`.
  *
  * The pattern language is the regular part of ECMAScript's with the flag `u`: literals, `.`, `[…]`, `[^…]`, `\d \w \s` and their
  * negations, `\p{…}`, escapes, `(…)`, `|`, `* + ?`, `{m}`, `{m,}`, `{m,n}` and their lazy forms. A character is a code point.
@@ -29,6 +29,9 @@ export class LexerDefinitionError extends Error {
 
 const MAX_NESTING = 64;
 const MAX_REPEAT = 256;
+/** What follows the `(` of a group that has a name or does not capture. */
+const GROUP_PREFIX = /^\?(?::|<\w+>)/;
+const LINE_BREAKS: Range[] = [[10, 10], [13, 13], [0x2028, 0x2029]];
 const DIGITS: Range[] = [[48, 57]];
 const WORDS: Range[] = [[48, 57], [65, 90], [95, 95], [97, 122]];
 const SPACES: Range[] = [
@@ -54,11 +57,20 @@ const NEAR_ASCII_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ
 export interface PatternFlags {
   readonly ignoreCase: boolean;
   readonly unicode: boolean;
+  readonly dotAll: boolean;
 }
 
-/** Reads a pattern. */
-export function parsePattern(text: string, flags: PatternFlags): RegexpNode {
-  return new PatternParser(text, flags).parse();
+/** Ends the reading of a pattern that is malformed, or has no automaton. */
+class UnsupportedPattern extends Error {}
+
+/** Reads a pattern. Returns `undefined` if it is malformed, or if only a `RegExp` can match it. */
+export function parsePattern(text: string, flags: PatternFlags): RegexpNode | undefined {
+  try {
+    return new PatternParser(text, flags).parse();
+  } catch (error) {
+    if (error instanceof UnsupportedPattern) return undefined;
+    throw error;
+  }
 }
 
 /** Returns the node for a text that stands for exactly itself. */
@@ -88,9 +100,7 @@ class PatternParser {
   }
 
   #fail(reason: string): never {
-    throw new LexerDefinitionError(
-      `Cannot read the pattern /${this.#text}/: ${reason} at offset ${this.#at}`,
-    );
+    throw new UnsupportedPattern(reason);
   }
 
   #choice(): RegexpNode {
@@ -146,8 +156,8 @@ class PatternParser {
     const char = this.#text[this.#at]!;
     if (char === "(") {
       this.#at++;
-      if (this.#text.startsWith("?:", this.#at)) this.#at += 2;
-      else if (this.#text[this.#at] === "?") this.#fail("look-around or a named group");
+      this.#at += GROUP_PREFIX.exec(this.#text.slice(this.#at))?.[0].length ?? 0;
+      if (this.#text[this.#at] === "?") this.#fail("look-around or a modifier");
       const inner = this.#choice();
       if (this.#text[this.#at] !== ")") this.#fail("a group that is not closed");
       this.#at++;
@@ -156,11 +166,9 @@ class PatternParser {
     if (char === "[") return this.#set();
     if (char === ".") {
       this.#at++;
-      return rangeSet(complement([[10, 10], [13, 13], [0x2028, 0x2029]]));
+      return rangeSet(complement(this.#flags.dotAll ? [] : LINE_BREAKS));
     }
-    if (char === "^" || char === "$") {
-      this.#fail(`an anchor, which a lexer can't have; write \\${char} for the character`);
-    }
+    if (char === "^" || char === "$") this.#fail("an anchor");
     if (char === "\\") return rangeSet(this.#folded(this.#escape()));
     if ("*+?{}])".includes(char)) this.#fail(`an unescaped '${char}'`);
     const point = this.#text.codePointAt(this.#at)!;
@@ -198,10 +206,7 @@ class PatternParser {
   /** A range that the pattern spells out. One that goes on past U+FFFF is meant as code points. */
   #named(low: number, high: number): Range {
     if (!this.#flags.unicode && low <= 0xdfff && high >= 0xd800 && high <= 0xffff) {
-      this.#fail(
-        "half of a character such as an emoji, which a lexer reads whole; add the flag u, and " +
-          "write \\u{10000}-\\u{10FFFF} for those characters",
-      );
+      this.#fail("half of a character, which the automaton reads whole");
     }
     return [low, high];
   }
@@ -216,9 +221,6 @@ class PatternParser {
 
   #escape(joinsPairs = true): readonly Range[] {
     const rest = this.#text.slice(this.#at + 1, this.#at + 40);
-    if (!this.#flags.unicode && /^[pPu]\{/.test(rest)) {
-      this.#fail("an escape that needs the flag u");
-    }
     if (/^0\d/.test(rest)) this.#fail("an octal escape");
 
     const pair = joinsPairs &&

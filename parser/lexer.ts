@@ -1,10 +1,12 @@
 import { checkOptions } from "../_internal/options.ts";
 import { POLICY } from "./_options.ts";
 import { LexerDefinitionError, parseLiteral, parsePattern } from "./_lexer_pattern.ts";
+import { compileRegExp, findMatchEnd, isPair } from "./_lexer_regexp.ts";
 import {
   acceptAlike,
   buildTable,
   type DfaTable,
+  rangeSet,
   type RegexpNode,
   wideClass,
 } from "./regexp/internal.ts";
@@ -20,10 +22,13 @@ export interface TokenRule<K extends string = string> {
   /** Kind of the token; several rules may share one. */
   readonly name: K;
   /**
-   * A regular pattern in ECMAScript's notation with the flag `u`: literals, `.`, sets, `\d \w \s \p{…}`, groups, `|` and
-   * repetition. It matches what the same `RegExp` matches at that place, in whole code points. A `RegExp` gives its source and
-   * its flags `i` and `u`. Anchors, look-around and back-references are refused, and so is an alternative that an earlier one
-   * hides, as in `/=|==/`.
+   * A `RegExp`, or the source of one with the flag `u`. It matches what the `RegExp` matches at that
+   * place, in whole code points. `^` and `$` match at the ends of each line. An alternative that an
+   * earlier one hides, as in `/=|==/`, is refused.
+   *
+   * A pattern with an assertion (`\b`, an anchor, lookaround), a back-reference, a range of surrogates
+   * or other irregular syntax runs as a `RegExp`, and may backtrack. If it matches no characters, it
+   * counts only where it changes the mode, and once in a place.
    */
   readonly pattern?: string | RegExp;
   /** Text that stands for exactly itself. */
@@ -38,7 +43,7 @@ export interface TokenRule<K extends string = string> {
   readonly push?: string;
   /**
    * Go back to the mode that was entered from. In the outermost mode it does nothing. A text must not end
-   * in a mode that has such a rule.
+   * in a mode that has such a rule, unless a line break would leave the mode.
    */
   readonly pop?: boolean;
 }
@@ -150,7 +155,8 @@ export class TokenBuffer {
  * matches, the earlier rule.
  *
  * Lexing is linear in the text: a rule that reads far ahead and fails is remembered and not tried again from the same
- * state and place (T. Reps, "Maximal-munch tokenization in linear time", 1998).
+ * state and place (T. Reps, "Maximal-munch tokenization in linear time", 1998). The exception is a
+ * {@linkcode TokenRule.pattern} that runs as a `RegExp`, which takes that expression's time at each token.
  *
  * @example
  * ```ts
@@ -280,7 +286,7 @@ export class Lexer<K extends string = string> {
   #read(text: string, tokens: TokenBuffer, skipped: TokenBuffer | undefined): TokenBuffer {
     const table = this.#compiled ??= compile(this.#rules, this.#kinds);
     const { classOf, classCount, next, accept, starts } = table.automaton;
-    const { kindOf, flags } = table;
+    const { kindOf, flags, regExps } = table;
     const length = text.length;
     /** The modes to go back to, each with the token that left it. */
     const modes: (Span & { mode: number; isSkipped: boolean })[] = [];
@@ -288,6 +294,8 @@ export class Lexer<K extends string = string> {
     let start = starts[0]!;
     let failures: Set<number> | undefined;
     let errorStart = -1;
+    /** The place of the last empty token. A second one there could begin an endless loop. */
+    let emptyAt = -1;
     let at = 0;
     while (at < length) {
       let state = start;
@@ -314,6 +322,17 @@ export class Lexer<K extends string = string> {
       if (i - end > RETRY_LIMIT) {
         failures ??= new Set();
         remember(table.automaton, text, rule < 0 ? at : end, i, at, start, failures);
+      }
+      if (regExps !== undefined) {
+        for (const { index, regExp } of regExps[mode]!) {
+          const matchEnd = findMatchEnd(regExp, text, at);
+          if (matchEnd === at && (emptyAt === at || (flags[index]! & 2) === 0)) continue;
+          if (matchEnd > end || (matchEnd === end && (rule < 0 || index < rule))) {
+            rule = index;
+            end = matchEnd;
+          }
+        }
+        if (end === at) emptyAt = at;
       }
       if (rule < 0) {
         if (errorStart < 0) errorStart = at;
@@ -357,21 +376,17 @@ export class Lexer<K extends string = string> {
   }
 }
 
-/** Whether two units make one character. */
-function isPair(text: string, at: number): boolean {
-  return (text.charCodeAt(at) & 0xfc00) === 0xd800 &&
-    (text.charCodeAt(at + 1) & 0xfc00) === 0xdc00;
-}
-
 /** The compiled form of a table of rules. */
 interface Table {
   readonly automaton: DfaTable;
+  /** The rules of each mode that run as a `RegExp`, if the table has any. */
+  readonly regExps: readonly (readonly { index: number; regExp: RegExp }[])[] | undefined;
   readonly kindOf: Uint16Array;
   /** 1 skip, 2 changes the mode. */
   readonly flags: Uint8Array;
   readonly push: Int32Array;
   readonly pop: Uint8Array;
-  /** The modes that a rule can leave. A bracket that enters `main` again is for the parser to close. */
+  /** The modes that a text must not end in. A bracket that enters `main` again is for the parser to close. */
   readonly mustClose: ReadonlySet<number>;
 }
 
@@ -383,32 +398,42 @@ const RULE_NAMES: ReadonlySet<string> = new Set(
 interface Entry {
   readonly rule: TokenRule;
   readonly pattern: RegexpNode;
+  /** Stands in for a pattern that the automaton cannot match. `pattern` then matches nothing. */
+  readonly regExp?: RegExp;
   /** The number of the mode. */
   readonly start: number;
   readonly isLongest?: boolean;
 }
 
-function patternOf({ name, pattern, literal, ignoreCase = false }: TokenRule): RegexpNode {
+/** `\p{…}` or `\u{…}`, which stand for their own letters without the flag `u`. */
+const UNICODE_ESCAPE = /(?<!\\)(?:\\\\)*\\[pPu]\{/;
+
+function patternOf(rule: TokenRule): Pick<Entry, "pattern" | "regExp"> {
+  const { name, pattern, literal, ignoreCase = false } = rule;
   const refusal = (reason: string) =>
     new LexerDefinitionError(`Cannot read the rule '${name}': ${reason}`);
   if ((pattern === undefined) === (literal === undefined)) {
     throw refusal("give a pattern or a literal");
   }
 
-  if (pattern instanceof RegExp) {
-    // The other flags do not change what a regular pattern matches.
-    const flag = /[sv]/.exec(pattern.flags)?.[0];
-    if (flag !== undefined) throw refusal(`the flag '${flag}' is not supported`);
-    const flags = { ignoreCase: pattern.ignoreCase || ignoreCase, unicode: pattern.unicode };
-    return parsePattern(pattern.source, flags);
-  }
-
-  const text = literal ?? pattern;
-  if (typeof text !== "string") {
+  const source = pattern instanceof RegExp ? pattern.source : literal ?? pattern;
+  if (typeof source !== "string") {
     throw refusal("a literal must be a string, and a pattern a string or a RegExp");
   }
-  if (literal !== undefined) return parseLiteral(text, ignoreCase);
-  return parsePattern(text, { ignoreCase, unicode: true });
+  if (literal !== undefined) return { pattern: parseLiteral(source, ignoreCase) };
+
+  const flags = (pattern instanceof RegExp ? pattern.flags : "u") + (ignoreCase ? "i" : "");
+  if (!/[uv]/.test(flags) && UNICODE_ESCAPE.test(source)) {
+    throw refusal(`${pattern} has an escape that needs the flag u`);
+  }
+
+  const node = flags.includes("v") ? undefined : parsePattern(source, {
+    ignoreCase: flags.includes("i"),
+    unicode: flags.includes("u"),
+    dotAll: flags.includes("s"),
+  });
+  if (node !== undefined) return { pattern: node };
+  return { pattern: rangeSet([]), regExp: compileRegExp(name, source, flags) };
 }
 
 function automatonOf(entries: readonly Entry[], modeCount: number): DfaTable {
@@ -474,11 +499,11 @@ function compile(rules: readonly TokenRule[], kinds: ReadonlyMap<string, number>
     for (const mode of rule.modes ?? []) if (!modes.has(mode)) modes.set(mode, modes.size);
   }
 
-  const flat = rules.flatMap((rule) => {
+  const flat = rules.flatMap((rule): Entry[] => {
     const parsed = patternOf(rule);
     return (rule.modes ?? ["main"]).map((mode) => ({
       rule,
-      pattern: parsed,
+      ...parsed,
       start: modes.get(mode)!,
     }));
   });
@@ -499,18 +524,65 @@ function compile(rules: readonly TokenRule[], kinds: ReadonlyMap<string, number>
     }
     return mode;
   });
-  for (const start of automaton.starts) {
-    const rule = automaton.accept[start / automaton.classCount]!;
-    if (rule >= 0) {
-      throw new LexerDefinitionError(
-        `Cannot use the rule '${flat[rule]!.rule.name}': it matches the empty text`,
-      );
-    }
+  const empty = flat.find((_, index) => matchesPrefix(flat, index, automaton, ""));
+  if (empty !== undefined) {
+    throw new LexerDefinitionError(
+      `Cannot use the rule '${empty.rule.name}': it matches the empty text`,
+    );
   }
   checkReachable(flat, automaton);
 
-  const mustClose = new Set(flat.flatMap(({ rule, start }) => rule.pop && start > 0 ? start : []));
-  return { automaton, kindOf, flags, push, pop, mustClose };
+  const regExps = groupRegExps(flat, modes.size);
+  return {
+    automaton,
+    regExps,
+    kindOf,
+    flags,
+    push,
+    pop,
+    mustClose: findMustClose(flat, automaton),
+  };
+}
+
+function groupRegExps(entries: readonly Entry[], modeCount: number): Table["regExps"] {
+  if (entries.every(({ regExp }) => regExp === undefined)) return undefined;
+  return Array.from(
+    { length: modeCount },
+    (_, mode) =>
+      entries.flatMap(({ regExp, start }, index) =>
+        regExp !== undefined && start === mode ? { index, regExp } : []
+      ),
+  );
+}
+
+/** Whether an entry matches at the start of an ASCII text. */
+function matchesPrefix(
+  entries: readonly Entry[],
+  index: number,
+  { starts, next, classOf, accept, classCount }: DfaTable,
+  text: string,
+): boolean {
+  const { regExp, start } = entries[index]!;
+  if (regExp !== undefined) return findMatchEnd(regExp, text, 0) >= 0;
+
+  const states = [starts[start]!];
+  for (const char of text) states.push(next[states.at(-1)! + classOf[char.charCodeAt(0)]!]!);
+  return states.some((state) => accept[state / classCount] === index);
+}
+
+/** The end of a text also ends its last line and its last paragraph. */
+const IMPLIED_ENDINGS = ["\n\n", "\r\n\r\n"];
+
+/** Finds the modes that a rule can leave, but not at a line break. */
+function findMustClose(entries: readonly Entry[], automaton: DfaTable): Set<number> {
+  const modes = new Set(entries.flatMap(({ rule, start }) => rule.pop && start > 0 ? start : []));
+  for (const [index, { rule, start }] of entries.entries()) {
+    if (!rule.pop) continue;
+    if (IMPLIED_ENDINGS.some((text) => matchesPrefix(entries, index, automaton, text))) {
+      modes.delete(start);
+    }
+  }
+  return modes;
 }
 
 /** Notes the states of a read-ahead that came to nothing, from `from` to `to`. */

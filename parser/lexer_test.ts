@@ -154,9 +154,9 @@ Deno.test("Lexer() refuses a wrong table", () => {
       "a**b(",
       "[a",
       "a{3,2}",
-      "a{9999}",
       "\\q",
-      "(?=a)",
+      "(?=a",
+      "\\b|$",
       "[b-a]",
       "\\p{Nope}",
       "a*",
@@ -168,27 +168,14 @@ Deno.test("Lexer() refuses a wrong table", () => {
   assertThrows(() => new Lexer([{ name: "t", literal: "" }]), LexerDefinitionError);
   assertThrows(() => new Lexer([{ name: "t", literal: "a", push: "x" }]), LexerDefinitionError);
   assertThrows(
-    () => new Lexer([{ name: "t", pattern: "(".repeat(100) + ")".repeat(100) }]),
-    LexerDefinitionError,
-    "too many nested groups",
-  );
-  assertThrows(
     () => new Lexer([{ name: "t", pattern: "((((a{256}){256}){256}){256})" }]),
     LexerDefinitionError,
   );
 });
 
 Deno.test("Lexer() refuses what it could not do, with the reason", () => {
-  const reasons: [string, string][] = [
-    ["a+??", "a repetition of a repetition"],
-    ["[+-\\d]", "a bad range"],
-    ["^a", "an anchor"],
-    ["a$", "an anchor"],
-    ["a+*", "a repetition of a repetition"],
-    ["(?<!a)b", "look-around"],
-  ];
-  for (const [pattern, reason] of reasons) {
-    assertThrows(() => new Lexer([{ name: "t", pattern }]), LexerDefinitionError, reason);
+  for (const pattern of ["a+??", "[+-\\d]", "a+*"]) {
+    assertThrows(() => new Lexer([{ name: "t", pattern }]), LexerDefinitionError, `/${pattern}/`);
   }
   const misspelt = { name: "t", literal: "a", skp: true };
   assertThrows(() => new Lexer([misspelt]), LexerDefinitionError, "'skp'");
@@ -227,4 +214,76 @@ Deno.test("Lexer excludes both cases from a negated set that ignores case", () =
 Deno.test("Rules in an object, as moo takes them, are refused with the right form", () => {
   const rules = { number: /\d+/ } as never;
   assertThrows(() => new Lexer(rules), TypeError, "an array of { name, pattern }");
+});
+
+Deno.test("A pattern may use all that a `RegExp` has", async (test) => {
+  const cases: [pattern: RegExp | string, text: string, matches: string[]][] = [
+    [/\/\*.*?\*\//s, "/* a\nb */ c /* d */", ["/* a\nb */", "/* d */"]],
+    [/(?<whole>\d+)\.(?<part>\d+)/, "1.5 2", ["1.5"]],
+    [/\bdeny\b/, "deny denying undeny deny", ["deny", "deny"]],
+    ["\\p{Lu}\\b", "A Bc", ["A"]],
+    [/-(?=\s)/, "- -1", ["-"]],
+    [/(?<!\d)-\d/, "1-2 -3", ["-3"]],
+    [/^#.*?$/, "#a\nb #c\n#d", ["#a", "#d"]],
+    [/(["']).*?\1/, `"a'b" 'c'`, [`"a'b"`, "'c'"]],
+    [/[\p{L}--[a-z]]+/v, "aÉB", ["ÉB"]],
+    [/\${|}/, "${a}", ["${", "}"]],
+    [/a{300}/, "a".repeat(301), ["a".repeat(300)]],
+    [/[a-z\u00A0-\uFFFF]+/, "é🙂a b", ["é🙂a", "b"]],
+    [/[\u0080-\uFFFF]/, "🙂é", ["🙂", "é"]],
+    [/[\uD800-\uDBFF][\uDC00-\uDFFF]/, "a🙂", ["🙂"]],
+  ];
+  for (const [pattern, text, matches] of cases) {
+    await test.step(String(pattern), () => {
+      const tokens = lex([{ name: "t", pattern }], text).filter((token) => token.startsWith("t:"));
+      assertEquals(tokens, matches.map((match) => `t:${match}`));
+    });
+  }
+});
+
+Deno.test("A rule with an assertion competes by length and order, in its own modes", () => {
+  const rules = [
+    { name: "if", literal: "if" },
+    { name: "call", pattern: /[a-z]+(?=\()/, ignoreCase: true },
+    { name: "name", pattern: /[a-z]+\d?/ },
+    { name: "(", literal: "(", push: "inner" },
+    { name: "inner", pattern: /\w\b/, modes: ["inner"] },
+  ];
+  assertEquals(lex(rules, "if("), ["if:if", "(:(", "end:"]);
+  assertEquals(lex(rules, "iF(f("), ["call:iF", "(:(", "inner:f", "error:(", "end:"]);
+  assertEquals(lex(rules, "f("), ["call:f", "(:(", "end:"]);
+  assertEquals(lex(rules, "f1"), ["name:f1", "end:"]);
+});
+
+Deno.test("An empty match only changes the mode, and only once in a place", () => {
+  const rules = [
+    { name: "idle", pattern: /(?=\?)/ },
+    { name: "enter", pattern: /(?=[\d!])/, push: "number" },
+    { name: "digit", pattern: /\d/, modes: ["number"] },
+    { name: "leave", pattern: /(?=\D)/, modes: ["number"], pop: true },
+  ];
+  assertEquals(lex(rules, "1?"), ["enter:", "digit:1", "leave:", "error:?", "end:"]);
+  assertEquals(lex(rules, "?"), ["error:?", "end:"]);
+  assertEquals(lex(rules, "!"), ["enter:", "error:!", "end:"]);
+
+  const { diagnostics } = new TokenStream(new Lexer(rules, { maxModeDepth: 0 }), "1");
+  assertEquals(diagnostics[0]?.span, { start: 0, end: 0 });
+});
+
+Deno.test("The end of the text closes a mode that a line break closes", () => {
+  for (const pattern of [/\n/, /\r\n/, /\s+/, /\n\n/, /(?=\n)/]) {
+    const lexer = new Lexer([
+      { name: "key", pattern: /\w+/ },
+      { name: "=", literal: "=", push: "value" },
+      { name: "value", pattern: /\w+/, modes: ["value"] },
+      { name: "break", pattern, modes: ["value"], pop: true },
+      { name: "quote", literal: '"', modes: ["value"], push: "string" },
+      { name: "text", pattern: /[^"]+/, modes: ["string"] },
+      { name: "quote", literal: '"', modes: ["string"], pop: true },
+    ]);
+    const messagesOf = (text: string) =>
+      new TokenStream(lexer, text).diagnostics.map(({ message }) => message);
+    assertEquals(messagesOf("b=2"), [], String(pattern));
+    assertEquals(messagesOf('b="2'), [`'"' is never closed`], String(pattern));
+  }
 });

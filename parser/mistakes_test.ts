@@ -93,7 +93,6 @@ Deno.test("`Lexer` takes a `RegExp` as a pattern", () => {
   assertEquals(firstKind(new Lexer([{ name: "task", pattern: /task/i }]), "TASK"), "task");
   assertEquals(firstKind(new Lexer([{ name: "task", pattern: /task/ }]), "TASK"), "error");
   assertEquals(firstKind(new Lexer([{ name: "note", pattern: /\/\/\p{L}+/u }]), "//é"), "note");
-  assertThrows(() => new Lexer([{ name: "any", pattern: /./s }]), LexerDefinitionError, "flag 's'");
   for (const rule of [{ name: "a", literal: /a/ }, { name: "a", pattern: 5 }]) {
     assertThrows(() => new Lexer([rule as never]), LexerDefinitionError, "must be a string");
   }
@@ -101,17 +100,8 @@ Deno.test("`Lexer` takes a `RegExp` as a pattern", () => {
 
 Deno.test("`Lexer` refuses a `RegExp` that means something else without the flag `u`", () => {
   const lexerOf = (pattern: RegExp | string) => new Lexer([{ name: "wide", pattern }]);
-  const halves = [/[a-z\u0080-\uFFFF]+/, /[\uD800-\uDBFF][\uDC00-\uDFFF]/, /\uD83D./];
-  for (const pattern of [...halves, new RegExp("\\p{L}"), new RegExp("\\u{41}")]) {
+  for (const pattern of [new RegExp("\\p{L}"), new RegExp("\\b\\p{L}"), new RegExp("\\u{41}")]) {
     assertThrows(() => lexerOf(pattern), LexerDefinitionError, "the flag u");
   }
-
-  const whole = [
-    /[\u0080-\uFFFF]/u,
-    "[\\u0080-\\uFFFF]",
-    /\uD83D\uDE42/,
-    /[^a]\S./,
-    /[\u4E00-\u9FFF]/,
-  ];
-  for (const pattern of whole) lexerOf(pattern);
+  assertEquals(firstKind(lexerOf(/\\p{2}/), "\\pp"), "wide");
 });

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-/** Token patterns drawn from the regular part of ECMA-262's grammar, with `RegExp` as the judge. */
+/** Token patterns drawn from ECMA-262's grammar, with `RegExp` as the judge. */
 import { assert, assertEquals } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
@@ -12,6 +12,7 @@ const ATOMS = [
   "[à-ω]",
 ];
 const UNICODE_ATOMS = ["\\p{Lu}", "\\P{Ll}", "\\u{1f600}", "[^\\p{L}]"];
+const ASSERTIONS = ["\\b", "\\B", "^", "$", "(?=a)", "(?!b)", "(?<!a)"];
 const QUANTIFIERS = ["*", "+", "?", "{2}", "{0,2}", "{1,}", "{1,2}"];
 
 function drawPattern(random, atoms, depth) {
@@ -37,7 +38,9 @@ Deno.test("A token is the longest of what each rule's `RegExp` matches (seeded)"
       const source = `(?:${drawPattern(random, atoms, 2)})${random.pick(atoms)}${
         random.pick(["", "+"])
       }`;
-      return new RegExp(source, `y${isUnicode ? "u" : ""}${random.chance(0.3) ? "i" : ""}`);
+      const assertion = random.chance(0.2) ? random.pick(ASSERTIONS) : "";
+      const flags = ["i", "s"].filter(() => random.chance(0.3)).join("");
+      return new RegExp(source + assertion, `my${isUnicode ? "u" : ""}${flags}`);
     });
 
     let lexer;
