@@ -2,6 +2,8 @@
 export class Brackets {
   /** The index of the token that closes each opening bracket, or 0. */
   readonly #closerOf: Uint32Array;
+  /** The closing brackets before which no bracket of their kind is open. */
+  readonly #strays = new Set<number>();
 
   /** Pairs the tokens. `closers` has the closing kind for each opening kind. O(tokens). */
   constructor(kinds: Uint16Array, closers: ReadonlyMap<number, number>) {
@@ -23,6 +25,7 @@ export class Brackets {
       // open. A pair with only whole groups inside takes precedence.
       const ofKind = openByCloser[kind]?.pop();
       if (ofKind !== undefined) this.#closerOf[ofKind] ||= index;
+      else if (openByCloser[kind] !== undefined) this.#strays.add(index);
       if (open.length > 0 && closingKinds[kinds[open[open.length - 1]!]!] === kind) {
         this.#closerOf[open.pop()!] = index;
         continue;
@@ -38,5 +41,10 @@ export class Brackets {
   /** Returns the index of the token that closes a bracket, or `undefined` if it never closes. */
   closerOf(index: number): number | undefined {
     return this.#closerOf[index] || undefined;
+  }
+
+  /** Whether a closing bracket has nothing to close. */
+  isStray(index: number): boolean {
+    return this.#strays.has(index);
   }
 }

@@ -15,9 +15,12 @@ export interface SourceComment {
   readonly span: Span;
   /** Whether the next token or comment is on a later line, as it always is after `//`. */
   readonly endsLine: boolean;
+  /** Whether an empty line separates it from the next token or comment. */
+  readonly hasEmptyLineAfter: boolean;
 }
 
 const LINE_BREAK = /[\n\r\u2028\u2029]/;
+const LINE_BREAKS = /\r\n|[\n\r\u2028\u2029]/g;
 
 export class Comments {
   readonly #text: string;
@@ -51,13 +54,33 @@ export class Comments {
       const next = spans[place + 1]?.start ?? starts[index]!;
       // The line break may be the comment's last character, or the next token.
       const endsLine = next === this.#text.length || this.#breaksLine(span.end - 1, next + 1);
-      return { text: this.#text.slice(span.start, span.end), span, endsLine };
+      const hasEmptyLineAfter = this.#hasEmptyLine(span.end, next);
+      return { text: this.#text.slice(span.start, span.end), span, endsLine, hasEmptyLineAfter };
     });
 
     const isBesideToken = index > 0 && spans.length > 0 &&
       !this.#breaksLine(from - 1, spans[0]!.start);
     const count = isBesideToken ? comments.findIndex(({ endsLine }) => endsLine) + 1 : 0;
     return [comments.slice(0, count), comments.slice(count)];
+  }
+
+  /** Whether an empty line lies between a token and the previous one, each with its comments. */
+  hasEmptyLineBefore(index: number): boolean {
+    const { starts, ends, length } = this.#tokens;
+    if (!(index > 0 && index < length)) return false;
+
+    const [trailing, leading] = this.before(index);
+    const start = trailing.at(-1)?.span.end ?? ends[index - 1]!;
+    return this.#hasEmptyLine(start, leading[0]?.span.start ?? starts[index]!);
+  }
+
+  /** Whether a gap has an empty line. Those at the end of the text separate nothing. */
+  #hasEmptyLine(start: number, end: number): boolean {
+    if (end === this.#text.length) return false;
+
+    // The first line break may be the last character before the gap.
+    const breaks = this.#text.slice(start - 1, end).match(LINE_BREAKS);
+    return breaks !== null && breaks.length > 1;
   }
 
   #breaksLine(start: number, end: number): boolean {

@@ -67,6 +67,7 @@ export { fold, type Visitor, walk, type WalkDecision } from "./visitor.ts";
 export {
   type Document,
   type DocumentNode,
+  freshLine,
   group,
   hardLine,
   ifBroken,

@@ -18,7 +18,7 @@ export type Document = string | readonly Document[] | DocumentNode;
  */
 export interface DocumentNode {
   /** @ignore */
-  readonly type: "line" | "group" | "indent" | "choice" | "suffix" | "suffixBreak";
+  readonly type: "line" | "group" | "indent" | "choice" | "suffix" | "suffixBreak" | "freshLine";
   /** @ignore */
   readonly flat?: string;
   /** @ignore */
@@ -47,6 +47,13 @@ export const softLine: DocumentNode = { type: "line", flat: "" };
  * @category Formatting
  */
 export const hardLine: DocumentNode = { type: "line", hard: true };
+/**
+ * A line break, unless the current line is still empty; the groups around it break. Put it before a
+ * comment that has a line of its own.
+ *
+ * @category Formatting
+ */
+export const freshLine: DocumentNode = { type: "freshLine" };
 
 /**
  * Prints on one line if that fits, else breaks every line of its own (not those of inner groups).
@@ -109,8 +116,8 @@ export function lineSuffix(text: string): DocumentNode {
 }
 
 /**
- * A line break if a {@linkcode lineSuffix} is waiting, and otherwise nothing. Put it before a comment
- * that is printed as text.
+ * A line break if a {@linkcode lineSuffix} is waiting, and otherwise nothing. Put it before a token or
+ * a comment that must stay behind the suffix.
  *
  * @category Formatting
  */
@@ -194,6 +201,8 @@ export function printDocument(document: Document, options: PrintOptions = {}): s
       suffixes.push(part.flat!);
     } else if (part.type === "suffixBreak") {
       if (suffixes.length > 0) tasks.push({ ...task, part: hardLine });
+    } else if (part.type === "freshLine") {
+      if (suffixes.length > 0 || trimBlanks(text) !== "") tasks.push({ ...task, part: hardLine });
     } else if (isFlat && !part.hard) {
       tasks.push({ part: part.flat!, level, isFlat, trailing });
     } else {
@@ -253,7 +262,7 @@ function columnsOf(text: string): number {
 function childrenOf(part: Document): readonly Document[] {
   if (typeof part === "string") return [];
   if (isSequence(part)) return part;
-  if (part.type === "suffix" || part.type === "suffixBreak") return [];
+  if (part.type === "suffix" || part.type === "suffixBreak" || part.type === "freshLine") return [];
   if (part.type === "line") return part.hard ? [] : [part.flat!];
   return part.type === "choice" ? [part.body!, part.otherwise!] : [part.body!];
 }
@@ -294,6 +303,7 @@ function sizeOf(part: Document, children: readonly Size[]): Size {
 
   if (part.type === "suffix") return { flat: Infinity, head: 0, canBreak: false };
   if (part.type === "suffixBreak") return { flat: 0, head: 0, canBreak: false };
+  if (part.type === "freshLine") return { flat: Infinity, head: 0, canBreak: true };
   if (part.type === "line") return { flat: children[0]?.flat ?? Infinity, head: 0, canBreak: true };
   return part.type === "choice" ? { ...children[0]!, flat: children[1]!.flat } : children[0]!;
 }

@@ -398,8 +398,11 @@ export class TokenStream<K extends string = string> {
     if (this.atEnd || this.#synchronizedAt.at(-1) !== this.#index) return false;
 
     const last = this.diagnostics.at(-1);
-    return last?.span?.start === diagnostic.span.start &&
-      JSON.stringify(last) === JSON.stringify(diagnostic);
+    if (last?.span?.start !== diagnostic.span.start) return false;
+
+    // Recovery leaves a closing bracket to the enclosing rule, whose complaint has other words.
+    const isClosing = [...this.#closers.values()].includes(this.#kind);
+    return isClosing || JSON.stringify(last) === JSON.stringify(diagnostic);
   }
 
   /** Adds a diagnostic without panicking. */
@@ -417,7 +420,7 @@ export class TokenStream<K extends string = string> {
   /**
    * Skips to a place where parsing can go on and stops panicking: before a token of `before`, after
    * one of `after`, or before a closing bracket that was opened outside. Bracketed groups are
-   * skipped whole, but a bracket that never closes is skipped like any other token, so it hides
+   * skipped whole, but a bracket without a partner is skipped like any other token, so it hides
    * nothing. To also skip past the brackets that the failed construct left open, pass the
    * index of its first token as `from`. Consumes at least one token if it is called twice in the
    * same place, unless the text is at its end.
@@ -460,20 +463,23 @@ export class TokenStream<K extends string = string> {
       }
       if (closing.has(kind)) {
         const opened = left.lastIndexOf(kind);
-        if (opened < 0) break;
-        left.length = opened;
+        if (opened >= 0) left.length = opened;
+        else if (!this.#pairBrackets().isStray(this.#index)) break;
       }
 
       const closer = this.#closers.get(kind);
       if (closer !== undefined) {
-        this.#brackets ??= new Brackets(this.#kinds.subarray(0, this.#length), this.#closers);
-        const end = this.#brackets.closerOf(this.#index);
+        const end = this.#pairBrackets().closerOf(this.#index);
         if (end === undefined) left.push(closer);
         else if (!this.#skipTo(end, (inner) => stops.has(inner) && closing.has(inner))) break;
       }
       this.advance();
     }
     this.#synchronizedAt.push(this.#index);
+  }
+
+  #pairBrackets(): Brackets {
+    return this.#brackets ??= new Brackets(this.#kinds.subarray(0, this.#length), this.#closers);
   }
 
   /** Moves to the bracket that ends a group. Returns false if an unpaired token stops it before. */
@@ -673,6 +679,29 @@ export class TokenStream<K extends string = string> {
     return this.#keptComments().before(index + 1)[0];
   }
 
+  /**
+   * Whether an empty line separates a token, by default the current one, from the previous token. The
+   * comments of both count as parts of them.
+   *
+   * @throws {TypeError} Without the option `comments`.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([
+   *   { name: "space", pattern: /\s+/, skip: true },
+   *   { name: "number", pattern: /\d+/ },
+   * ]);
+   * const stream = new TokenStream(lexer, "1\n2\n\n3", { comments: [] });
+   * assertEquals([stream.hasEmptyLineBefore(1), stream.hasEmptyLineBefore(2)], [false, true]);
+   * ```
+   */
+  hasEmptyLineBefore(index: number = this.#index): boolean {
+    return this.#keptComments().hasEmptyLineBefore(index);
+  }
+
   #keptComments(): Comments {
     if (this.#comments !== undefined) return this.#comments;
     throw new TypeError("Cannot list comments: name their kinds in the option comments");
@@ -719,9 +748,10 @@ export class TokenStream<K extends string = string> {
         continue;
       }
       (this.#behindError ??= new Set()).add(kept.length);
-      const span = start === end ? tokens.unclosed! : { start, end };
+      const isUnclosed = start === this.source.text.length;
+      const span = isUnclosed ? tokens.unclosed! : { start, end };
       const text = describeText(this.source.text.slice(span.start, span.end));
-      const finding = start === end
+      const finding = isUnclosed
         ? { code: "unclosed", message: `${text} is never closed` }
         : { code: "unexpected-character", message: `unexpected ${text.replace(/^the /, "")}` };
       this.report({ severity: "error", ...finding, span });

@@ -276,7 +276,7 @@ Deno.test("`TokenStream.synchronize()` skips a group with another kind of bracke
   assertEquals(restOf("{(;;};x"), "x");
   assertEquals(restOf("([);]);x"), "x");
   assertEquals(restOf("({;};x"), "x");
-  assertEquals(restOf("(x};x"), "};x");
+  assertEquals(restOf("(x};x"), "x");
 });
 
 Deno.test("`TokenStream.expectEnd()` accepts any number of warnings", () => {
@@ -320,4 +320,28 @@ Deno.test("Streams that are alive together keep their own tokens", () => {
     while (!stream.atEnd) text += stream.text(stream.advance());
     assertEquals([text, stream.text(stream.index + 1)], [texts[at], ""]);
   }
+});
+
+Deno.test("A stray closing bracket is reported once", () => {
+  const brackets = new Lexer([..."(){};x"].map((name) => ({ name, literal: name })));
+  const errorOffsets = (text: string) => {
+    const stream = new TokenStream(brackets, text, { pairs: [["(", ")"], ["{", "}"]] });
+    const statement = () => {
+      if (!stream.accept("{")) return stream.expect("x") && stream.expect(";");
+      while (stream.at("x")) stream.recovering(statement, [], [";"]);
+      return stream.expect("}");
+    };
+    while (!stream.atEnd) stream.recovering(statement, [], [";"]);
+    return stream.diagnostics.map(({ span }) => span?.start);
+  };
+  assertEquals(errorOffsets("x);x;"), [1]);
+  assertEquals(errorOffsets("{x);x;}x;"), [2]);
+  assertEquals(errorOffsets("{x;}x};x);"), [5, 8]);
+});
+
+Deno.test("A closing bracket is reported once if recovery has skipped its opening one", () => {
+  const stream = new TokenStream(lexer, "a = { b ; c } ; d = e ;", { pairs: [["{", "}"]] });
+  const statement = () => expectAll(stream, "word", "=", "{", "word", "}", ";");
+  while (stream.text() !== "d") stream.recovering(statement, [], [";"]);
+  assertEquals(messagesOf(stream), ["expected '}', found ';'", "expected '=', found '}'"]);
 });

@@ -64,5 +64,6 @@ Deno.test("The random grammars use all that `TokenStream` has for parsing, on ri
     "~offer",
     "commentsBefore",
     "commentsAfter",
+    "hasEmptyLineBefore",
   ]);
 });
