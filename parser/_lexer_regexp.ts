@@ -13,17 +13,12 @@ export function compileRegExp(name: string, source: string, flags: string): RegE
   }
 }
 
-/** Whether two code units make one character. */
-export function isPair(text: string, at: number): boolean {
-  return (text.charCodeAt(at) & 0xfc00) === 0xd800 &&
-    (text.charCodeAt(at + 1) & 0xfc00) === 0xdc00;
-}
-
 /** Returns the end of the match that starts at `at`, or -1. It never splits a character. */
 export function findMatchEnd(regExp: RegExp, text: string, at: number): number {
   regExp.lastIndex = at;
   if (!regExp.test(text)) return -1;
 
   const end = regExp.lastIndex;
-  return isPair(text, end - 1) ? end + 1 : end;
+  const isInsidePair = (text.codePointAt(end - 1) ?? 0) > 0xffff;
+  return isInsidePair ? end + 1 : end;
 }
