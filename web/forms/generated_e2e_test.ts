@@ -7,6 +7,7 @@ import { z } from "npm:zod@4.6.7";
 import { z as z3 } from "npm:zod@4.6.7/v3";
 import { Random } from "../../_internal/random.ts";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { createElement as h } from "../jsx/mod.ts";
@@ -277,6 +278,7 @@ Deno.test("a handler gets what was typed in Chromium, also from a refused form (
   await using server = serve(options, (request) => app.fetch(request));
   await using browser = await Chromium.launch(executable);
   const page = await browser.open("about:blank", 800, 600);
+  const inputs = new RefusalCounter("inputs of forms");
 
   for (const seed of drawSeeds(5)) {
     const drawn = new Case(seed);
@@ -292,6 +294,7 @@ Deno.test("a handler gets what was typed in Chromium, also from a refused form (
     const shown = await page.evaluate(`${CONTROLS_IN_PAGE}.map((c) => [c.ariaInvalid, c.value])`);
     const marked = controls.filter((_, index) => shown[index][0] === "true");
     assertEquals(marked.map(({ shownAs }) => shownAs), refused, about);
+    for (const control of controls) inputs.count({ isRefused: marked.includes(control) });
 
     // Only passwords and files have to be given again.
     const isSecret = ({ kind }) => kind === "password" || kind === "file";
@@ -303,4 +306,5 @@ Deno.test("a handler gets what was typed in Chromium, also from a refused form (
     await send(page, controls.map((control) => isSecret(control) ? control.typed : null));
     assertEquals([received.fields.length, received.fields[1]], [2, received.fields[0]], about);
   }
+  inputs.check(0);
 });

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals } from "@std/assert";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import {
   CALLS_BEFORE_COMPILING,
@@ -30,6 +31,8 @@ function routeOf(schema) {
 }
 
 Deno.test("A strict route sends the same before and after its schema is compiled (seeded)", async () => {
+  const schemas = new RefusalCounter("response schemas to compile");
+  const responses = new RefusalCounter("responses, valid or not");
   let reads = 0;
   let quick = 0;
   for (const { source, values, name } of drawCases()) {
@@ -37,6 +40,7 @@ Deno.test("A strict route sends the same before and after its schema is compiled
     const judge = schema["~judge"].bind(schema);
     schema["~judge"] = () => (reads++, judge());
     const send = routeOf(schema);
+    schemas.count({ isRefused: send === undefined });
     if (send === undefined) continue;
 
     const expected = [];
@@ -47,8 +51,12 @@ Deno.test("A strict route sends the same before and after its schema is compiled
       reads = 0;
       const sent = await send(value);
       assertEquals(sent, expected[at], `value ${at} of ${name}`);
+      responses.count({ isRefused: !Array.isArray(sent) });
       if (reads === 0 && Array.isArray(sent)) quick++;
     }
   }
+
+  schemas.check(0);
+  responses.check(21);
   if (IS_SHORT_FORM) assert(quick > CASES, `${quick} responses were written by generated code`);
 });

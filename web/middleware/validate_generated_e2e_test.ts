@@ -5,6 +5,7 @@ import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { z } from "npm:zod@4.6.7";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { Applicable } from "../../parser/json/_test_applicable.ts";
 import {
@@ -39,7 +40,9 @@ function routeOf(schema) {
 }
 
 /** Sends valid values of each drawn schema, and compares what arrives with the judge's reduction. */
-async function runCases(draw) {
+async function runCases({ library, refusedPercent }, draw) {
+  const schemas = new RefusalCounter(`response schemas of ${library}`);
+  const responses = new RefusalCounter(`valid responses of ${library}`);
   const seen = { sent: 0, withheld: 0 };
   for (const seed of drawSeeds(SEEDS)) {
     const random = new Random(seed);
@@ -51,9 +54,10 @@ async function runCases(draw) {
     } catch (error) {
       // The manual has a route refuse a property that only a condition names.
       const hasCondition = JSON.stringify(source).includes('"if":');
-      if (hasCondition && error.message.includes('only in an "if"')) continue;
-      throw error;
+      if (!hasCondition || !error.message.includes('only in an "if"')) throw error;
     }
+    schemas.count({ isRefused: send === undefined });
+    if (send === undefined) continue;
 
     for (let count = 0; count < VALUES_PER_CASE; count++) {
       const value = drawValue(random, judged);
@@ -65,9 +69,13 @@ async function runCases(draw) {
         : { sent: judge.reduce(value) };
       const context = `seed ${seed}: ${JSON.stringify({ source, value })}`;
       assertEquals(await send(value), expected, context);
+      responses.count({ isRefused: marked.has("") });
       if (!marked.has("")) seen[marked.size > 0 ? "withheld" : "sent"]++;
     }
   }
+
+  schemas.check(refusedPercent.schemas);
+  responses.check(refusedPercent.responses);
   if (IS_SHORT_FORM) {
     assert(seen.sent > CASES / 2 && seen.withheld > CASES / 4, JSON.stringify(seen));
   }
@@ -99,15 +107,18 @@ function relaxed(schema) {
 }
 
 ifAllowed.test("A strict route sends what a JSON Schema declares, and nothing that is `writeOnly` (seeded)", () =>
-  runCases((random) => {
-    const keywords = judgedKeywords(random, KEYWORDS_2020_12);
-    const chances = { default: 0, propertyNames: 0, writeOnly: 0.15 };
-    let source = drawSchema(random, keywords, chances);
-    delete source.writeOnly;
-    // A condition is judged exactly, which the judge cannot do in a schema that it has relaxed.
-    if (/"(?:if|not)":/.test(JSON.stringify(source))) source = relaxed(source);
-    return { schema: JsonSchema.strict(source), source, judged: relaxed(source) };
-  }));
+  runCases(
+    { library: "JsonSchema", refusedPercent: { schemas: 0, responses: 11.2 } },
+    (random) => {
+      const keywords = judgedKeywords(random, KEYWORDS_2020_12);
+      const chances = { default: 0, propertyNames: 0, writeOnly: 0.15 };
+      let source = drawSchema(random, keywords, chances);
+      delete source.writeOnly;
+      // A condition is judged exactly, which the judge cannot do in a schema that it has relaxed.
+      if (/"(?:if|not)":/.test(JSON.stringify(source))) source = relaxed(source);
+      return { schema: JsonSchema.strict(source), source, judged: relaxed(source) };
+    },
+  ));
 
 const pickShape = (random, part) =>
   Object.fromEntries(
@@ -183,7 +194,7 @@ function drawZod(random, depth) {
 }
 
 ifAllowed.test("A strict route sends what a schema of zod declares, and nothing that is `writeOnly` (seeded)", () =>
-  runCases((random) => {
+  runCases({ library: "zod", refusedPercent: { schemas: 0, responses: 3.5 } }, (random) => {
     const schema = drawZod(random, 2);
     const { $schema: _, ...source } = z.toJSONSchema(schema);
     return { schema, source, judged: relaxed(source), isLibrary: true };

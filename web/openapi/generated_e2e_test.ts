@@ -6,6 +6,7 @@ import { createConfig, lintFromString } from "npm:@redocly/openapi-core@2.76.0";
 import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { z } from "npm:zod@4.6.7";
 import { Random } from "../../_internal/random.ts";
+import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { CREDENTIALS, LOGINS, MIDDLEWARE } from "../middleware/_test_catalog.ts";
@@ -122,7 +123,7 @@ function drawRoute(random, titles) {
   return { method, body, sent, handler };
 }
 
-function drawApplication(random) {
+function drawApplication(random, refusals) {
   const inner = new App();
   const [routes, titles] = [[], []];
   const shared = random.pick([undefined, { 401: Problem }, { default: Problem }]);
@@ -144,9 +145,11 @@ function drawApplication(random) {
     try {
       inner[route.method.toLowerCase()](pattern, ...own, route.handler);
     } catch (error) {
-      if (error.code === "ERR_ROUTE_CONFLICT") continue;
-      throw error;
+      if (error.code !== "ERR_ROUTE_CONFLICT") throw error;
+      refusals.routes.count({ isRefused: true });
+      continue;
     }
+    refusals.routes.count({ isRefused: false });
     routes.push({ ...route, path });
     titles.push(...mine);
   }
@@ -159,14 +162,16 @@ function drawApplication(random) {
 }
 
 /** Draws again if a middleware misses its routes, since such an application serves nothing. */
-function drawServable(random) {
+function drawServable(random, refusals) {
   while (true) {
     try {
-      const drawn = drawApplication(random);
+      const drawn = drawApplication(random, refusals);
       runStartCheck(drawn.app);
+      refusals.applications.count({ isRefused: false });
       return drawn;
     } catch (error) {
       if (!error.message.startsWith("Cannot use the App: the middleware for")) throw error;
+      refusals.applications.count({ isRefused: true });
     }
   }
 }
@@ -238,9 +243,14 @@ async function checkResponse(ajv, operation, request, response) {
 
 Deno.test("the document declares what a random application does, and Redocly accepts it (seeded)", async () => {
   const statuses = new Set();
+  const refusals = {
+    applications: new RefusalCounter("applications"),
+    routes: new RefusalCounter("routes"),
+    requests: new RefusalCounter("requests, valid or not"),
+  };
   for (const seed of drawSeeds(APPLICATIONS)) {
     const random = new Random(seed);
-    const { app, document, routes, titles } = drawServable(random);
+    const { app, document, routes, titles } = drawServable(random, refusals);
 
     const problems = await lintFromString({ source: JSON.stringify(document), config: REDOCLY });
     const errors = problems.filter(({ severity }) => severity === "error");
@@ -256,6 +266,7 @@ Deno.test("the document declares what a random application does, and Redocly acc
         const request = drawRequest(random, route);
         const response = await app.request(path + random.pick(["", "?q=x", "?q=x"]), request);
         statuses.add(response.status);
+        refusals.requests.count({ isRefused: response.status >= 400 });
         await checkResponse(ajv, operationFor(document, routes, route), request, response)
           .catch((cause) => {
             throw new Error(`seed ${seed}, ${route.method} ${path}: ${cause.message}`, { cause });
@@ -263,6 +274,10 @@ Deno.test("the document declares what a random application does, and Redocly acc
       }
     }
   }
+
+  refusals.applications.check(42.9);
+  refusals.routes.check(4.7);
+  refusals.requests.check(63.3);
   if (!IS_SHORT_FORM) return;
   assertEquals([200, 204, 400, 401, 403, 409, 415].filter((status) => !statuses.has(status)), []);
 });
