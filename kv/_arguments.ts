@@ -7,6 +7,7 @@ import {
   type OptionPolicy,
   type OptionRules,
 } from "../_internal/options.ts";
+import { toEpochMs } from "./_expiry.ts";
 import { DatabaseOptionsError } from "./errors.ts";
 import type { WatchOptions } from "./changes.ts";
 import type { IteratorOptions, KeyRange } from "./iterator.ts";
@@ -32,8 +33,6 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
 /** Makes every refusal a `DatabaseOptionsError`. */
 export const POLICY: OptionPolicy = {
   aliases: ELSEWHERE,
-  // A prefix from a missing variable would select the keys of every tenant.
-  guards: ["prefix"],
   error: (message) =>
     new DatabaseOptionsError(
       /unknown option "\w*Encoding"/.test(message) && !/namespace\(|sublevel\(/.test(message)
@@ -41,6 +40,9 @@ export const POLICY: OptionPolicy = {
         : message,
     ),
 };
+
+/** For deletions, where a prefix from a missing variable would delete the keys of every tenant. */
+export const DELETION_POLICY: OptionPolicy = { ...POLICY, guards: ["prefix"] };
 
 /**
  * For bounds, lifetimes and snapshots, whose values are checked where they are read. A rule would
@@ -141,7 +143,8 @@ function checkOperation(operation: Operation): void {
         break;
       case "ttlMs":
       case "expires": {
-        const time = (operation as PutOperation)[name];
+        const { ttlMs, expires } = operation as PutOperation;
+        const time = name === "ttlMs" ? ttlMs : toEpochMs(expires);
         if (time !== undefined) checkValue("an operation", name, time, "number", POLICY);
         break;
       }

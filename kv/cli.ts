@@ -124,11 +124,10 @@ function settingsOf({ text, flags, words }: Given<typeof OPTIONS>): Settings {
     const value = text[name];
     return value === undefined ? undefined : parseBytes(value, hex);
   };
-  const prefix = key("prefix");
   const range: IteratorOptions = {
     from: key("from"),
     to: key("to"),
-    ...prefix !== undefined && { prefix },
+    prefix: key("prefix"),
     limit: readNumber("limit", text.limit),
     reverse: flags.reverse,
   };
@@ -284,7 +283,7 @@ class Run {
   async compact(): Promise<number> {
     const { from, to, prefix } = this.#command.range;
     await using db = await this.#open();
-    await db.compactRange({ from, to, ...prefix && { prefix }, signal: this.#signal });
+    await db.compactRange({ from, to, prefix, signal: this.#signal });
     return 0;
   }
 

@@ -290,20 +290,13 @@ function openToWrite(
   }
 }
 
-/** Takes the lock of a directory that has files of a database. */
-function lockExisting(
-  folder: string | URL,
-  fileSystem: FileSystem | undefined,
-): { fs: FileSystem; lock: StorageLock; path: string } {
-  const fs = fileSystem ?? new RealFileSystem();
-  const path = folderOf(folder, fs);
+/** Takes the lock of a directory. Returns `undefined` if it has no files of a database. */
+function lockExisting(fs: FileSystem, path: string): StorageLock | undefined {
   const known = /^(?:CURRENT|MANIFEST-\d+|\d+\.(?:ldb|sst|log))$/;
-  if (!listOwnFiles(fs, path).some((name) => known.test(name))) {
-    throw new DatabaseNotFoundError(path);
-  }
+  if (!listOwnFiles(fs, path).some((name) => known.test(name))) return undefined;
   const lock = fs.lock(`${path}/LOCK`);
   if (typeof lock === "number") throw new DatabaseLockedError(path, lock < 0 ? undefined : lock);
-  return { fs, lock, path };
+  return lock;
 }
 
 /**
@@ -420,7 +413,10 @@ export class Database implements AsyncDisposable {
     options: Pick<DatabaseOptions, "ttl" | "levelDbCompatible" | "fileSystem"> & LongOptions = {},
   ): Promise<RepairReport> {
     options = checkOptions("Database.repair()", options, REPAIR_RULES, POLICY);
-    const { fs, lock, path } = lockExisting(folder, options.fileSystem);
+    const fs = options.fileSystem ?? new RealFileSystem();
+    const path = folderOf(folder, fs);
+    const lock = lockExisting(fs, path);
+    if (lock === undefined) throw new DatabaseNotFoundError(path);
     try {
       return await repair(fs, path, comparatorOf(options, undefined), options.signal);
     } finally {
@@ -429,8 +425,8 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Removes the database in a directory, and the directory if nothing else is in it. Throws
-   * `DatabaseLockedError` when it is open, and `DatabaseNotFoundError`.
+   * Removes the database in a directory, and the directory if nothing else is in it. Does
+   * nothing if there is no database. Throws `DatabaseLockedError` when it is open.
    */
   // deno-lint-ignore require-await -- errors must reject
   static async destroy(
@@ -438,7 +434,10 @@ export class Database implements AsyncDisposable {
     options: Pick<DatabaseOptions, "fileSystem"> = {},
   ): Promise<void> {
     options = checkOptions("Database.destroy()", options, DESTROY_RULES, POLICY);
-    const { fs, lock, path } = lockExisting(folder, options.fileSystem);
+    const fs = options.fileSystem ?? new RealFileSystem();
+    const path = folderOf(folder, fs);
+    const lock = lockExisting(fs, path);
+    if (lock === undefined) return;
     try {
       destroy(fs, path);
     } finally {

@@ -9,7 +9,7 @@ export {
   writeFixed64,
 } from "./_bytes.ts";
 export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./write_ahead_log/log.ts";
-export { isInSeconds, refuseSeconds } from "./_expiry.ts";
+export { isInSeconds, refuseSeconds, toEpochMs } from "./_expiry.ts";
 export {
   type EncodingUse,
   otherEncodingError,

@@ -21,8 +21,8 @@ export interface KeyRange {
   readonly lt?: Uint8Array | undefined;
   /** Keys less than or equal to this one. @default {no bound} */
   readonly lte?: Uint8Array | undefined;
-  /** Keys that begin with these bytes. It may be left out, but not be `undefined`. @default {no bound} */
-  readonly prefix?: Uint8Array;
+  /** Keys that begin with these bytes. A deletion refuses `undefined`. @default {no bound} */
+  readonly prefix?: Uint8Array | undefined;
 }
 
 /**
@@ -139,6 +139,25 @@ export class DatabaseIterator<T = [Uint8Array, Uint8Array], K = Uint8Array> impl
       entries.push(entry);
     }
     return entries;
+  }
+
+  /** Reads the remaining entries into an array, and closes the iterator. */
+  toArray(): T[] {
+    return [...this];
+  }
+
+  /** Transforms each entry as it is read. The end of a loop over the result closes the iterator. */
+  *map<U>(transform: (entry: T, index: number) => U): Generator<U, undefined> {
+    let index = 0;
+    for (const entry of this) yield transform(entry, index++);
+  }
+
+  /** Yields the entries that pass a test. The end of a loop over the result closes the iterator. */
+  *filter(test: (entry: T, index: number) => unknown): Generator<T, undefined> {
+    let index = 0;
+    for (const entry of this) {
+      if (test(entry, index++)) yield entry;
+    }
   }
 
   /**

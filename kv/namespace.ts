@@ -16,7 +16,7 @@
 import { concat } from "@std/bytes";
 import { turnIfDue } from "../_internal/event_loop.ts";
 import { checkOptions, either, type OptionRules } from "../_internal/options.ts";
-import { ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
+import { DELETION_POLICY, ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
 import { EMPTY } from "./_bytes.ts";
 import { type Bounds, boundsOf, endOf, isBounded } from "./reads/range.ts";
 import { type DecodingReader, decodingReaders } from "./reads/decoding_readers.ts";
@@ -102,12 +102,12 @@ export interface NamespaceRange<K> {
   /** Keys less than or equal to this one. @default {no bound} */
   readonly lte?: K | undefined;
   /**
-   * Keys that begin with this one: a text's beginning, or a tuple's first elements. It may be left
-   * out, but not be `undefined`.
+   * Keys that begin with this one: a text's beginning, or a tuple's first elements. A deletion
+   * refuses `undefined`.
    *
    * @default {no bound}
    */
-  readonly prefix?: K;
+  readonly prefix?: K | undefined;
 }
 
 /**
@@ -664,7 +664,7 @@ export class Namespace<K, V> {
 
   /** What {@linkcode Namespace.deleteRange} does, for a batch; without a range, for all keys. */
   deleteRangeOperation(range?: NamespaceRange<K>): DeleteRangeOperation {
-    range = checkOptions("deleteRange()", range, RANGE_RULES, POLICY);
+    range = checkOptions("deleteRange()", range, RANGE_RULES, DELETION_POLICY);
     // `{}` says "all", but bounds that turned out undefined don't.
     if (range !== undefined && Object.keys(range).length > 0 && !isBounded(range)) {
       throw new DatabaseOptionsError(

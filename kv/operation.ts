@@ -95,11 +95,11 @@ export interface PutOptions extends WriteOptions {
    */
   readonly ttlMs?: number | undefined;
   /**
-   * The expiry time in epoch milliseconds; only in a database opened with `ttl`.
+   * The expiry time, as a `Date` or epoch milliseconds; only in a database opened with `ttl`.
    *
    * @default {no expiry}
    */
-  readonly expires?: number | undefined;
+  readonly expires?: number | Date | undefined;
 }
 
 /** A copy of an operation that shares no bytes with it. */

@@ -222,7 +222,7 @@ export class Transaction {
 
   /**
    * Sets a key. `ttlMs` is a lifetime in milliseconds, which begins with the commit; `expires` is
-   * its end in milliseconds since the epoch.
+   * its end, as a `Date` or epoch milliseconds.
    */
   put(
     key: Uint8Array,
@@ -230,8 +230,8 @@ export class Transaction {
     options?: {
       /** The entry's lifetime in milliseconds. @default {no expiry} */
       readonly ttlMs?: number | undefined;
-      /** The time at which the entry expires, in epoch milliseconds. @default {no expiry} */
-      readonly expires?: number | undefined;
+      /** The time at which the entry expires. @default {no expiry} */
+      readonly expires?: number | Date | undefined;
     },
   ): void {
     try {

@@ -15,7 +15,6 @@ import {
   DatabaseClosedError,
   DatabaseExistsError,
   DatabaseLockedError,
-  DatabaseNotFoundError,
   DatabaseOptionsError,
   type KeyRange,
   LimitError,
@@ -192,7 +191,7 @@ ifAllowed.test("`Database.destroy()` removes its files only, and not under an op
   await Database.destroy(path);
   assertEquals([...Deno.readDirSync(path)].map(({ name }) => name).sort(), ["LOCK", "mine.txt"]);
   await Deno.remove(`${path}/mine.txt`);
-  await assertRejects(() => Database.destroy(path), DatabaseNotFoundError);
+  await Database.destroy(path);
   await (await Database.open(path)).close();
   await Database.destroy(path);
   await assertRejects(() => Deno.stat(path), Deno.errors.NotFound);

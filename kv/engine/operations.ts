@@ -1,8 +1,8 @@
 /** What happens to operations before they are written: limits, lifetimes, deletions of ranges. */
 import { checkOptions, checkValue } from "../../_internal/options.ts";
-import { POLICY, PUT_RULES, RANGE_RULES } from "../_arguments.ts";
+import { DELETION_POLICY, POLICY, PUT_RULES, RANGE_RULES } from "../_arguments.ts";
 import { EMPTY, MAX_KEY, textOf } from "../_bytes.ts";
-import { refuseSeconds } from "../_expiry.ts";
+import { refuseSeconds, toEpochMs } from "../_expiry.ts";
 import { boundsOf, isBounded } from "../reads/range.ts";
 import type { KeyRange } from "../iterator.ts";
 import type { Engine } from "./engine.ts";
@@ -34,7 +34,8 @@ export function putOperation(
 ): PutOperation {
   if (options === undefined) return { type: "put", key, value };
   options = checkOptions("put()", options, PUT_RULES, POLICY);
-  const { ttlMs, expires } = options;
+  const { ttlMs } = options;
+  const expires = toEpochMs(options.expires);
   return ttlMs !== undefined
     ? { type: "put", key, value, ttlMs }
     : expires !== undefined
@@ -57,7 +58,7 @@ export function rangeOperation(
   if (range instanceof Uint8Array || end !== undefined) {
     return { type: "deleteRange", from: range as Uint8Array, to: end as Uint8Array };
   }
-  range = checkOptions("deleteRange()", range, RANGE_RULES, POLICY);
+  range = checkOptions("deleteRange()", range, RANGE_RULES, DELETION_POLICY);
   if (!isBounded(range)) {
     throw new DatabaseOptionsError(
       "The range to delete has no bound; for all, say `gte: new Uint8Array()`",
@@ -120,7 +121,7 @@ function wrapValues(operations: readonly CommittedOperation[], now: number): Com
   return operations.map((operation) => {
     if (operation.type !== "put") return operation;
     const { key, ttlMs } = operation;
-    let { expires } = operation;
+    let expires = toEpochMs(operation.expires);
     if (ttlMs !== undefined) {
       if (!(ttlMs > 0)) throw new DatabaseOptionsError(`A lifetime of ${ttlMs} ms is not positive`);
       expires = now + ttlMs;

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertRejects } from "@std/assert";
-import { Database, DatabaseNotFoundError, MemoryFileSystem } from "../mod.ts";
+import { assertEquals } from "@std/assert";
+import { Database, MemoryFileSystem } from "../mod.ts";
 
 const bytes = (text) => new TextEncoder().encode(text);
 const FOREIGN = {
@@ -57,6 +57,6 @@ for (const when of ["before", "after"]) {
 Deno.test("`Database.destroy()` finds no database among another program's logs", async () => {
   const fileSystem = new MemoryFileSystem();
   addForeign(fileSystem);
-  await assertRejects(() => Database.destroy("/db", { fileSystem }), DatabaseNotFoundError);
+  await Database.destroy("/db", { fileSystem });
   assertForeignKept(fileSystem);
 });

@@ -267,7 +267,8 @@ Deno.test("A lifetime that would be lost is refused", async () => {
     const put = users.putOperation("x", "1");
     const calls = [
       () => db.write([put], { ttlMs: 5 } as never),
-      () => db.write([{ ...put, expires: new Date() } as never]),
+      () => db.write([{ ...put, expires: "2100-01-01" } as never]),
+      () => db.write([{ ...put, expires: new Date(NaN) } as never]),
       () => users.put("x", "1", { ttlMs: "5" as never }),
     ];
     for (const call of calls) await assertRejects(call, DatabaseOptionsError);
@@ -329,4 +330,24 @@ Deno.test("a listener keeps a committed operation whose `Buffer`s are used again
   await db.put(key, value);
   key[0] = value[0] = 9;
   assertEquals(batches, [[{ type: "put", key: Uint8Array.of(1), value: Uint8Array.of(2) }]]);
+});
+
+Deno.test("Every way to write takes a `Date` as `expires`", async () => {
+  await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem(), ttl: true });
+  const value = bytes("1");
+  const life = { expires: new Date("2200-01-01") };
+  const expiresMs = life.expires.getTime();
+
+  await db.put(bytes("a"), value, life);
+  await db.write([{ type: "put", key: bytes("b"), value, ...life } as never]);
+  await db.batch().put(bytes("c"), value, life).write();
+  await db.namespace("n").put(bytes("d"), value, life);
+  await db.transaction((tx) => {
+    tx.put(bytes("e"), value, life);
+    assertEquals(tx.expiresSync(bytes("e")), expiresMs);
+  });
+  assertEquals([...db.keys()].map((key) => db.expiresSync(key)), Array(5).fill(expiresMs));
+
+  const invalid = { expires: new Date(NaN) };
+  await assertRejects(() => db.put(bytes("f"), value, invalid), DatabaseOptionsError, "expires");
 });

@@ -43,18 +43,34 @@ Deno.test("a transaction goes on after a failed write that it has caught", async
   assertEquals([...accounts.keys()], ["c"]);
 });
 
-Deno.test("a `prefix` that is undefined is refused", async () => {
+Deno.test("a `prefix` that is undefined selects all keys, except in a deletion", async () => {
   await using db = await open();
   const users = db.namespace("users", JSON_BY_TEXT);
   const range = { prefix: undefined };
+  await using changes = users.watch(range);
+  await users.put("ada", 1);
+  assertEquals((await changes.next()).value.key, "ada");
+
   for (const source of [db, users]) {
-    for (const method of ["keys", "values", "iterator", "watch"]) {
-      assertThrows(() => source[method](range), DatabaseOptionsError, '"prefix" is undefined');
+    for (const method of ["keys", "values", "iterator"]) {
+      assertEquals([...source[method](range)], [...source[method]()], method);
     }
   }
-  await assertRejects(() => users.deleteRange({ ...range, gt: "a" }), DatabaseOptionsError);
-  await assertRejects(() => db.transaction((tx) => tx.keys(range)), DatabaseOptionsError);
-  assertEquals([...users.keys({ gt: undefined })], []);
+  assertEquals(await db.transaction((tx) => [...tx.namespace(users).keys(range)]), ["ada"]);
+  await db.compactRange(range);
+  assertEquals(db.approximateSize(range), db.approximateSize());
+
+  const bounded = { ...range, gte: new Uint8Array() };
+  const deletions = [
+    () => users.deleteRange({ ...range, gt: "a" }),
+    () => db.deleteRange(bounded),
+    async () => await db.batch().deleteRange(bounded).write(),
+    () => db.transaction((tx) => tx.deleteRange(bounded)),
+  ];
+  for (const deletion of deletions) {
+    await assertRejects(deletion, DatabaseOptionsError, '"prefix" is undefined');
+  }
+  assertEquals([...users.keys()], ["ada"]);
 });
 
 Deno.test("a namespace refuses other encodings than those of its entries", async () => {

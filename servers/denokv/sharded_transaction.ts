@@ -1,5 +1,5 @@
 import type { KeyRange, Operation, PutOptions, TransactionIsolation } from "../../kv/mod.ts";
-import { noteFailure, startWrite } from "../../kv/internal.ts";
+import { noteFailure, startWrite, toEpochMs } from "../../kv/internal.ts";
 import { type Access, rangeOperation } from "./_access.ts";
 import { BYTES } from "./_layout.ts";
 import { type ShardedNamespace, within } from "./sharded_namespace.ts";
@@ -36,7 +36,8 @@ export class ShardedTransaction extends ShardedReader<Uint8Array, Uint8Array> {
 
   /** Stores a value. A TTL counts from the commit. */
   put(key: Uint8Array, value: Uint8Array, options?: Omit<PutOptions, "sync">): void {
-    this.#write(() => [{ ...options, type: "put", key, value }]);
+    const expires = toEpochMs(options?.expires);
+    this.#write(() => [{ ...options, type: "put", key, value, expires }]);
   }
 
   /** Removes a key. */
