@@ -16,6 +16,7 @@ import { Lines } from "./diff/lines.ts";
 import { commitLinks, TimeQueue } from "./merge_base.ts";
 import { type ObjectStore, readBlob } from "./objects/object_store.ts";
 import { PathFilter } from "./history/path_filter.ts";
+import { traceEditedLines } from "./history/edited_lines.ts";
 import { runSteps, type Steps } from "./history/steps.ts";
 import { renameSteps } from "./diff/rename.ts";
 import { findInTree } from "./revision.ts";
@@ -42,6 +43,10 @@ export interface BlameEntry {
   boundary: boolean;
   /** The version of the file that did not have the lines. */
   previous: { commit: ObjectId; path: ByteString } | undefined;
+  /** Set if an ignored commit changed the lines, so that their origin is a guess. */
+  isIgnored?: true;
+  /** Set if an ignored commit changed the lines, and they keep no word of older ones. */
+  isUnblamable?: true;
 }
 
 /**
@@ -84,6 +89,8 @@ export interface BlameOptions {
    * @default {none}
    */
   textconv?: ((path: ByteString, data: Uint8Array) => Uint8Array | undefined) | undefined;
+  /** Commits whose changes are blamed on the lines that they edited, such as reformatting. @default {none} */
+  ignoredCommits?: ReadonlySet<ObjectId>;
   /** Commits at which the search ends. @default {none} */
   stop?: readonly ObjectId[];
   /**
@@ -133,6 +140,8 @@ interface Version {
 interface Marker {
   readonly line: number;
   origin: number;
+  isIgnored?: true;
+  isUnblamable?: true;
 }
 
 /** Some markers in one version. */
@@ -229,7 +238,12 @@ export function* blameSteps(
 
   const finder = new LineFinder(history, lines, options);
   const traced = yield* trace(history, finder, { version, markers }, options);
-  const runs = runsOf(traced, (a, b) => a.commit === b.commit && a.path === b.path);
+  const runs = runsOf(
+    traced,
+    (a, b) =>
+      a.commit === b.commit && a.path === b.path && a.isIgnored === b.isIgnored &&
+      a.isUnblamable === b.isUnblamable,
+  );
   return { lines, entries: runs.map((run) => ({ ...run[0]!, count: run.length })), path };
 }
 
@@ -284,9 +298,7 @@ function* trace(
 
     const boundary = isCutOff || (parents.length === 0 && !rootIsNoBoundary);
     const previous = older[0] && { commit: older[0].commit, path: older[0].path };
-    for (const { line, origin } of left) {
-      traced.push({ line, origin, commit, path, boundary, previous });
-    }
+    for (const marker of left) traced.push({ ...marker, commit, path, boundary, previous });
     yield;
   }
   return traced;
@@ -443,9 +455,12 @@ class LineFinder {
       return [(markers) => ({ found: [{ version: twin, markers }], left: [] })];
     }
 
-    const { moveScore, copies } = this.#options;
+    const { moveScore, copies, ignoredCommits } = this.#options;
     return [
       ...older.map((source) => this.#inPlace(source, version)),
+      ...ignoredCommits?.has(version.commit)
+        ? older.map((source) => this.#edited(source, version))
+        : [],
       ...moveScore === undefined
         ? []
         : older.map((source) => this.#anywhere(() => [source], moveScore)),
@@ -483,6 +498,25 @@ class LineFinder {
       const found = markers.filter(({ origin }) => table[origin] !== ABSENT);
       const left = markers.filter(({ origin }) => table[origin] === ABSENT);
       for (const marker of found) marker.origin = table[marker.origin]!;
+      return { found: [{ version: source, markers: found }], left };
+    };
+  }
+
+  #edited(source: Version, version: Version): Search {
+    return (markers) => {
+      const before = this.#history.linesOf(source);
+      const after = this.#history.linesOf(version);
+      const ignoreAllSpace = this.#options.ignoreWhitespace ?? false;
+      const changes = compareLines(before, after, { ignoreAllSpace, traces: true });
+      const sources = traceEditedLines(before, after, changes);
+
+      const found: Marker[] = [];
+      const left: Marker[] = [];
+      for (const marker of markers) {
+        const origin = sources.get(marker.origin);
+        if (origin === undefined) left.push({ ...marker, isUnblamable: true });
+        else found.push({ ...marker, origin, isIgnored: true });
+      }
       return { found: [{ version: source, markers: found }], left };
     };
   }

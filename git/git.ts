@@ -46,7 +46,6 @@ import { storeSetting, textEntries } from "./methods/settings.ts";
 import { checkCall, type ConfigValue, holdsOptions, misuse } from "./methods/signatures.ts";
 import { type GitTransferOptions, transferOf } from "./methods/transfer.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { readBlob } from "./objects/object_store.ts";
 import { status, type StatusEntry, type StatusOptions } from "./porcelain.ts";
 import { isRefName } from "./refs/ref_name.ts";
 import { OTHER_REPOSITORY, Repository } from "./repository.ts";
@@ -83,6 +82,7 @@ import {
   listTree,
   type ListTreeOptions,
   mergeBase,
+  readFile,
   textOf,
 } from "./methods/trees.ts";
 import { SwitchError } from "./worktree.ts";
@@ -893,7 +893,7 @@ export class Git {
   }
 
   /**
-   * Lists a folder of a revision, in Git's order; nothing for `HEAD` before the first commit.
+   * Lists a folder of a revision, in Git's order; nothing before the first commit.
    *
    * @throws {GitError} With the code `not_found` for an unknown revision or folder.
    *
@@ -948,7 +948,7 @@ export class Git {
   }
 
   /**
-   * The commits of a revision or range, newest first; none for `HEAD` before the first commit.
+   * The commits of a revision or range, newest first; none before the first commit.
    * Other work runs during a long search. With `paths`, the commit-graph's changed-path filters make
    * it much faster.
    *
@@ -1111,9 +1111,7 @@ export class Git {
   async readFile(revision: string, path: string): Promise<Uint8Array> {
     checkCall("readFile", arguments);
     return await this.#read(
-      repeatable((context) =>
-        new Uint8Array(readBlob(context.repo.objects, idOf(context, `${revision}:${path}`)))
-      ),
+      repeatable((context) => readFile(context, revision, path)),
     );
   }
 

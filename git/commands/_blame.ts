@@ -20,6 +20,7 @@ import { subjectOf } from "../history/message_parts.ts";
 import { quotePath } from "../text/quote.ts";
 import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
+import { readIgnoredRevisions } from "../verbs/ignored_revisions.ts";
 import type { Options } from "../verbs/option_parser.ts";
 import { diffTreeIndex } from "../worktree/status.ts";
 import type { Cli } from "./cli.ts";
@@ -65,7 +66,13 @@ export function blameFile(
       { path, mode: MODE_FILE, id: store.algorithm.zero, idKnown: false },
       data,
     );
+  const ignoredCommits = readIgnoredRevisions(cli, flags.every("ignore-revs-file"));
+  for (const name of flags.list("ignore-rev")) {
+    ignoredCommits.add(cli.tryCommit(name) ?? die(`Cannot find the commit '${name}' to ignore`));
+  }
+
   return blame(store, start, path, {
+    ignoredCommits,
     moveScore: effort > 0 || flags.flag("M") ? score("M") || 20 : undefined,
     copies: effort > 0 ? { effort, score: score("C") || 40 } : undefined,
     content: worktree,
@@ -191,9 +198,13 @@ function idColumn(cli: Cli, entries: BlameEntry[], flags: Options, marks: boolea
   const width = digits === 0 ? hexSize : Math.min(hexSize, Math.max(MIN_ID_DIGITS, digits) + 1);
 
   const blanks = flags.flag("b") || cli.config.bool("blame.blankboundary", false);
-  return entries.map(({ commit, boundary }) => {
+  const marksUnblamable = cli.config.bool("blame.markunblamablelines", false);
+  const marksIgnored = cli.config.bool("blame.markignoredlines", false);
+  return entries.map(({ commit, boundary, isIgnored, isUnblamable }) => {
     if (boundary && blanks) return " ".repeat(width);
-    return (boundary && marks ? `^${commit}` : commit).slice(0, width);
+    const signs = (boundary && marks ? "^" : "") + (isUnblamable && marksUnblamable ? "*" : "") +
+      (isIgnored && marksIgnored ? "?" : "");
+    return (signs + commit).slice(0, width);
   });
 }
 

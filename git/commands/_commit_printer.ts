@@ -53,6 +53,8 @@ export interface MailSettings {
   messageId?: ByteString | undefined;
   references?: ByteString[] | undefined;
   from?: Signature | undefined;
+  /** Whether the body names the author even if that is the sender. */
+  forcesInBodyFrom?: boolean | undefined;
   keepSubject?: boolean;
   zeroCommit?: boolean;
   signoff?: ByteString | undefined;
@@ -435,6 +437,7 @@ export class CommitPrinter {
             plain: mail?.boundary !== undefined,
             keepSubject: mail?.keepSubject ?? false,
             from: mail?.from,
+            forcesInBodyFrom: mail?.forcesInBodyFrom,
           },
         }
         : {}),

@@ -186,7 +186,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
       : inline === "" || inline.endsWith("/")
       ? inline
       : `${inline}/`,
-  "--no-relative": (d) => d.relative = undefined,
+  "--no-relative": (d) => d.relative = "",
   "--src-prefix": (d, { value }) => d.output.oldPrefix = value(),
   "--dst-prefix": (d, { value }) => d.output.newPrefix = value(),
   "--no-prefix": (d) => {

@@ -125,14 +125,6 @@ ifAllowed.test("what is not there says so", async () => {
     out: "",
     err: "fatal: --anonymize is not supported by this Git\n",
   });
-  assertStringIncludes(
-    (await git("-c", "core.ignoreStat", "add", ".")).err,
-    "fatal: core.ignoreStat is not supported",
-  );
-  assertStringIncludes(
-    (await git("-c", "push.gpgSign", "push")).err,
-    "fatal: push.gpgSign is not supported",
-  );
   assertEquals((await git("repack", "-bq")).err, "");
 });
 

@@ -26,10 +26,10 @@ ifAllowed.test("`blame` takes every spelling of an option", async () => {
   assertEquals(await blame("-s", "--contents=-"), "00000000 1) other\n");
 });
 
-ifAllowed.test("`blame` refuses each option and setting that it cannot follow", async () => {
+ifAllowed.test("`blame` refuses each option that it cannot follow", async () => {
   using place = await scene();
   for (
-    const line of ["-c blame.ignoreRevsFile=x blame", "blame --after 2020", "blame --nonsense"]
+    const line of ["blame --after 2020", "blame --nonsense"]
   ) {
     const args = [...line.split(" "), "a"];
     const { code, out, err } = await runCommand(args, { cwd: place.git.directory, env });

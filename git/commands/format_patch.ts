@@ -6,8 +6,8 @@
 import { concat } from "@std/bytes";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
-import { makeDirectories, nativePath } from "../_files.ts";
-import { parseBool } from "../config.ts";
+import { makeDirectories, nativePath, readTextIfAny } from "../_files.ts";
+import { expandHome, parseBool } from "../config.ts";
 import { formatDate } from "../text/date.ts";
 import { patchId } from "../diff/patch_id.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
@@ -37,6 +37,8 @@ import { refuseUnfollowed } from "./_unfollowed_log_options.ts";
 const MAIL_WIDTH = 72;
 /** Longest name of a patch file, with its suffix. */
 const DEFAULT_NAME_LENGTH = 64;
+/** A base that is named only if the upstream gives one. */
+const WHEN_ABLE = Symbol("whenAble");
 const VERSION = "2.39.5";
 
 interface PatchOptions {
@@ -58,7 +60,7 @@ interface PatchOptions {
   to: ByteString[];
   cc: ByteString[];
   from: Signature | undefined;
-  signature: ByteString;
+  signature: ByteString | undefined;
   signoff: boolean;
   zeroCommit: boolean;
   reroll: ByteString;
@@ -70,7 +72,7 @@ interface PatchOptions {
   noStat: boolean;
   quiet: boolean;
   /** The commit that the series applies to, or `auto`. */
-  base: ByteString | undefined;
+  base: ByteString | typeof WHEN_ABLE | undefined;
 }
 
 const PATCH_OPTIONS = optionTable<PatchOptions>({
@@ -156,7 +158,7 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
       entry.value ?? ""
     ),
     from: undefined,
-    signature: config.get("format.signature") ?? VERSION,
+    signature: config.get("format.signature"),
     signoff: config.bool("format.signoff", false),
     zeroCommit: false,
     reroll: "",
@@ -167,7 +169,7 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
     always: false,
     noStat: false,
     quiet: false,
-    base: undefined,
+    base: configuredBase(cli),
   };
   const letterPolicy = config.entry("format.coverletter");
   if (letterPolicy?.value === "auto") o.coversSeriesOnly = true;
@@ -365,6 +367,7 @@ function sharedSettings(
     attach: o.attach ?? false,
     boundary: o.attach === undefined ? undefined : `------------${o.boundary}`,
     from: o.from,
+    forcesInBodyFrom: cli.config.bool("format.forceinbodyfrom", false),
     keepSubject: o.keepSubject,
     signoff: o.signoff ? cli.ident("committer").replace(/ \d+ [+-]\d+$/, "") : undefined,
     userHeaders: o.headers + addresses("To", o.to) + addresses("Cc", o.cc),
@@ -447,6 +450,26 @@ function coverLetter(
 function endingOf({ commit, boundary }: Letter, signature: ByteString): ByteString {
   if (commit && boundary) return `\n--${boundary}--\n\n\n`;
   return signature && `-- \n${signature.replace(/\n?$/, "\n")}\n`;
+}
+
+/** The content of `format.signatureFile`, or else the version. */
+function defaultSignature(cli: Cli): ByteString {
+  const file = cli.config.get("format.signaturefile");
+  if (!file) return VERSION;
+  return readTextIfAny(expandHome(file, cli.env.get("HOME"))) ??
+    die(`Cannot read the signature: '${file}' is not there`);
+}
+
+/** The base that `format.useAutoBase` asks for. */
+function configuredBase({ config }: Cli): PatchOptions["base"] {
+  if (config.entry("format.useautobase")?.value?.toLowerCase() === "whenable") return WHEN_ABLE;
+  return config.bool("format.useautobase") ? "auto" : undefined;
+}
+
+/** The commit at which a series left its upstream, if there is one and the series lacks it. */
+function automaticBaseIfAny(cli: Cli, series: ObjectId[]): ObjectId | undefined {
+  const [base, ...others] = baseCandidates(cli, "auto", series);
+  return others.length > 0 || series.includes(base!) ? undefined : base;
 }
 
 /** The commits that a value of `--base` may mean. */
@@ -541,14 +564,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (series.length === 0) return 0;
 
   const ids = series.map(({ id }) => id);
-  const postscripts = o.base === undefined ? [] : [await baseLines(cli, o.base, ids)];
+  const base = o.base === WHEN_ABLE ? automaticBaseIfAny(cli, ids) : o.base;
+  const postscripts = base === undefined ? [] : [await baseLines(cli, base, ids)];
+  const signature = o.signature ?? defaultSignature(cli);
   for (const letter of planLetters(cli, o, series)) {
     const body = letter.commit
       ? patchMail(cli, request, letter)
       : coverLetter(cli, request, letter, ids);
-    const ending = body.length === 0
-      ? ""
-      : (postscripts.pop() ?? "") + endingOf(letter, o.signature);
+    const ending = body.length === 0 ? "" : (postscripts.pop() ?? "") + endingOf(letter, signature);
     send(letter, concat([body, fromByteString(ending)]));
   }
   return 0;

@@ -84,6 +84,8 @@ export interface MailOptions {
   keepSubject?: boolean;
   /** The sender, when it is not the author. */
   from?: Signature | undefined;
+  /** Whether the body names the author even if that is the sender. */
+  forcesInBodyFrom?: boolean | undefined;
 }
 
 function person(line: ByteString, mailmap: Mailmap | undefined): Signature {
@@ -190,7 +192,8 @@ function styledHeaders(commit: Commit, context: PrettyContext): ByteString {
 function mailMessage(commit: Commit, context: PrettyContext): ByteString {
   const author = person(commit.author, context.mailmap);
   const { name, email } = context.mail?.from ?? author;
-  const isForwarded = name !== author.name || email !== author.email;
+  const isForwarded = name !== author.name || email !== author.email ||
+    (context.mail?.from !== undefined && context.mail.forcesInBodyFrom);
   const credit = isForwarded ? `From: ${author.name} <${author.email}>\n\n` : "";
 
   const text = trimSpaceEnd(bodyOf(commit.message));

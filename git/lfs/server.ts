@@ -79,8 +79,17 @@ function locking(
   { path, force }: Fields,
 ): Response {
   const file = `${directory}/lfs/locks.json`;
-  using writing = request.method === "GET" ? undefined : LockFile.takeIn(file);
+  const isVerification = route === "locks/verify" && request.method !== "GET";
+  using writing = request.method === "GET" || isVerification ? undefined : LockFile.takeIn(file);
   const locks: LfsLock[] = JSON.parse(decodeText(readTextIfAny(file) ?? "[]"));
+  const name = userOf(request);
+  const isOurs = (lock: LfsLock) => lock.owner.name === name;
+  if (isVerification) {
+    return json(200, {
+      ours: locks.filter(isOurs),
+      theirs: locks.filter((lock) => !isOurs(lock)),
+    });
+  }
   if (writing === undefined) {
     const query = new URL(request.url).searchParams;
     return json(200, {
@@ -89,19 +98,11 @@ function locking(
       ),
     });
   }
-  const name = userOf(request);
-  const isOurs = (lock: LfsLock) => lock.owner.name === name;
   const save = (status: number, lock: LfsLock, all: LfsLock[]): Response => {
     writing.write(encodeText(JSON.stringify(all)));
     writing.commit();
     return json(status, { lock });
   };
-  if (route === "locks/verify") {
-    return json(200, {
-      ours: locks.filter(isOurs),
-      theirs: locks.filter((lock) => !isOurs(lock)),
-    });
-  }
   if (route !== "locks") {
     const lock = locks.find(({ id }) => route === `locks/${id}/unlock`);
     if (lock === undefined) return json(404, { message: "No such lock" });

@@ -66,26 +66,47 @@ export function branchOf(context: Context, method: string, branch?: string): Byt
   return ref;
 }
 
-/** The signature of a method's `author` and `date`, which default to the user and to now. */
-export function authorOf(
+/** The people and dates of a commit, which default to the user and to now. */
+interface Identities {
+  readonly author?: string | undefined;
+  readonly date?: Date | undefined;
+  readonly committer?: string | undefined;
+  readonly committerDate?: Date | undefined;
+}
+
+/** The signature of a commit's author or committer. */
+export function signatureOf(
   context: Context,
   method: string,
-  { author, date }: { author?: string; date?: Date },
+  role: "author" | "committer",
+  identities: Identities,
 ): ByteString {
-  if (author !== undefined && !/<.*>/.test(author)) {
-    throw misuse(method, '"author" must have the form "Name <mail>"');
+  const person = identities[role];
+  if (person !== undefined && !/<.*>/.test(person)) {
+    throw misuse(method, `"${role}" must have the form "Name <mail>"`);
   }
-  const { name, email } = author === undefined ? {} : parseSignature(encodeText(author));
-  return context.ident("author", { name, email, date: date && dateOf(date) });
+  const { name, email } = person === undefined ? {} : parseSignature(encodeText(person));
+
+  const { committerDate, date = committerDate } = identities;
+  const moment = role === "author" ? date : committerDate;
+  // The machine's time zone would become part of the commit's id.
+  const zone = committerDate && "+0000";
+  return context.ident(role, { name, email, date: moment && dateOf(moment, zone) });
 }
 
 /** Stores a commit. Its text is a program's, so it is UTF-8 whatever `i18n.commitEncoding` says. */
 export function writeCommit(
   context: Context,
-  commit: { tree: ObjectId; parents: ObjectId[]; author: ByteString; message: ByteString },
+  commit: {
+    tree: ObjectId;
+    parents: ObjectId[];
+    author: ByteString;
+    committer?: ByteString;
+    message: ByteString;
+  },
   sign?: ByteString | boolean,
 ): ObjectId {
-  const committer = context.ident("committer");
+  const committer = commit.committer ?? context.ident("committer");
   return storeCommit(context, { ...commit, committer, extra: [] }, sign);
 }
 

@@ -20,9 +20,9 @@ import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { cleanupMessage } from "../verbs/message.ts";
 import {
   advanceBranch,
-  authorOf,
   branchOf,
   refOf,
+  signatureOf,
   type Step,
   writeCommit,
 } from "./_branch_writer.ts";
@@ -59,7 +59,9 @@ export function isDirect({ repo }: Context, { branch, dryRun }: Target): boolean
 
 /** Makes `author` the author of the commits that a verb makes in the working tree. */
 export function standInAuthor(context: Context, method: string, request: Target): void {
-  if (request.author !== undefined) context.standIns.author = authorOf(context, method, request);
+  if (request.author !== undefined) {
+    context.standIns.author = signatureOf(context, method, "author", request);
+  }
 }
 
 /** Fails for a commit whose changes are unknown, because a shallow clone lacks its parents. */
@@ -210,7 +212,7 @@ export function mergeIntoBranch(
     const message = cleanupMessage(text + log, "whitespace", "#");
     if (message === "") throw misuse("merge", "the message is empty");
 
-    const author = authorOf(context, "merge", request);
+    const author = signatureOf(context, "merge", "author", request);
     const parents = request.squash ? [tip] : [tip, theirs];
     const id = writeCommit(
       context,
@@ -267,7 +269,7 @@ export function revertOnBranch(
         decline("nothing_to_commit", `The changes of ${id} are undone already`);
       }
 
-      const author = authorOf(context, "revert", request);
+      const author = signatureOf(context, "revert", "author", request);
       head = writeCommit(context, { tree: merge.tree, parents: [head], author, message });
     }
     return moved(head, `revert: ${nameOf(revision)}`);

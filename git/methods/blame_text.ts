@@ -9,6 +9,7 @@ import type { Steps } from "../history/steps.ts";
 import { readMailmap } from "../mailmap.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Context } from "../verbs/context.ts";
+import { readIgnoredRevisions } from "../verbs/ignored_revisions.ts";
 import { type LoggedCommit, summaryOf } from "./history.ts";
 import { storedPath } from "./names.ts";
 import { peeledId } from "./trees.ts";
@@ -45,7 +46,9 @@ export interface GitBlameOptions {
 export function* blameText(context: Context, revision: string, path: string): Steps<BlamedLine[]> {
   const { repo } = context;
   const start = peeledId(context, revision, "commit");
-  const { lines, entries } = yield* blameSteps(repo.objects, start, storedPath(path), {});
+  const { lines, entries } = yield* blameSteps(repo.objects, start, storedPath(path), {
+    ignoredCommits: readIgnoredRevisions(context),
+  });
 
   const mailmap = readMailmap(repo);
   const commits = new Map<ObjectId, LoggedCommit>();

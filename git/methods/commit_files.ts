@@ -8,7 +8,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { findInTree } from "../revision.ts";
 import { type Context, decline, refuse } from "../verbs/context.ts";
 import { cleanupMessage } from "../verbs/message.ts";
-import { advanceBranch, authorOf, branchOf, type Step, writeCommit } from "./_branch_writer.ts";
+import { advanceBranch, branchOf, signatureOf, type Step, writeCommit } from "./_branch_writer.ts";
 import { applyChanges, type CopiedChange, touchedPaths } from "./file_changes.ts";
 import type { LockSleep } from "./lock_wait.ts";
 import { misuse } from "./signatures.ts";
@@ -48,8 +48,15 @@ export interface CommitFilesOptions {
   base?: string;
   /** The author, as `Name <mail>`. Default: the user. */
   author?: string;
-  /** The author's date. Default: now. */
+  /** The author's date. Default: `committerDate`, or else now. */
   date?: Date;
+  /** The committer, as `Name <mail>`. Default: the user. */
+  committer?: string;
+  /**
+   * The committer's date. With it, both dates are recorded in UTC, so that the same inputs give the
+   * same id on every machine. Default: now.
+   */
+  committerDate?: Date;
   /** Whether to commit when nothing changes. Default false. */
   allowEmpty?: boolean;
   /** Whether to sign the commit. Default: the setting `commit.gpgSign`. */
@@ -62,6 +69,7 @@ interface Draft {
   readonly base: ObjectId | undefined;
   readonly paths: readonly ByteString[];
   readonly author: ByteString;
+  readonly method: string;
   readonly message: ByteString;
   readonly options: CommitFilesOptions;
 }
@@ -80,7 +88,8 @@ export function draftOf(
   return {
     ref: branchOf(context, method, options.branch),
     base: options.base === undefined ? undefined : peeledId(context, options.base, "commit"),
-    author: authorOf(context, method, options),
+    author: signatureOf(context, method, "author", options),
+    method,
     paths: touchedPaths(changes),
     message,
     options,
@@ -100,7 +109,7 @@ function refuseStale(context: Context, { base, paths }: Draft, tip: ObjectId | u
 /** Stores the commit of a draft. */
 export function commitTree(
   context: Context,
-  { author, message, options }: Draft,
+  { author, method, message, options }: Draft,
   tree: ObjectId,
   parent: ObjectId | undefined,
 ): Step<ObjectId> {
@@ -109,7 +118,8 @@ export function commitTree(
   }
 
   const parents = parent === undefined ? [] : [parent];
-  const newId = writeCommit(context, { tree, parents, author, message }, options.sign);
+  const committer = signatureOf(context, method, "committer", options);
+  const newId = writeCommit(context, { tree, parents, author, committer, message }, options.sign);
   return { newId, reason: `commit: ${message.split("\n", 1)[0]}`, result: newId };
 }
 

@@ -199,3 +199,29 @@ Deno.test("the `Parameters` of `commitFiles()` have contents, all of which have 
   const files: Parameters<Git["commitFiles"]>[1] = { a: "text", b: null };
   assertEquals(Object.values(files).map((content) => content?.length), [4, undefined]);
 });
+
+ifAllowed.test("`commitFiles()` makes the same id from the same people and dates", async () => {
+  const options = {
+    author: "Ada <ada@example.com>",
+    date: new Date(1e12),
+    committer: "Böb <bob@example.com>",
+    committerDate: new Date(2e12),
+  };
+  const ids = new Set<string>();
+  for (const machine of [env, { TZ: "Asia/Tokyo" }]) {
+    using root = temporaryDirectory();
+    const git = await Git.init(root.path, { ...OPTIONS, env: machine });
+    const base = await git.commitFiles("Start", { a: "1" }, options);
+    ids.add(
+      (await git.commitEdit("Edit", { a: "2" }, { ...options, base, date: undefined! })).head,
+    );
+
+    assertEquals(
+      await git.run(["log", "--format=%an %ad, %cn %cd", "--date=raw"]),
+      "Ada 2000000000 +0000, Böb 2000000000 +0000\nAda 1000000000 +0000, Böb 2000000000 +0000\n",
+    );
+    const nameless = () => git.commitFiles("Bad", { a: "3" }, { ...options, committer: "Bob" });
+    await assertRejects(nameless, Error, '"committer" must have the form');
+  }
+  assertEquals(ids.size, 1);
+});

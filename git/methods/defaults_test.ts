@@ -227,25 +227,17 @@ testBare("a branch stays while `packed-refs.lock` is held", async (git) => {
   assertEquals(await git.branches(), ["gone", "main"]);
 });
 
-testBare("an option or a setting that cannot be followed fails", async (git, root) => {
+testBare("an option or a setting that cannot be followed fails", async (git) => {
   await git.commitFiles("Start", { a: "1" });
   for (
     const line of [
       "rev-list --objects --author=Nobody HEAD",
-      "blame --ignore-rev HEAD HEAD -- a",
-      "-c blame.ignoreRevsFile=x blame HEAD -- a",
-      "-c format.encodeEmailHeaders=false format-patch -1 --stdout",
+      "blame --reverse HEAD -- a",
+      "-c submodule.recurse=true -c submodule.propagateBranches=true branch new",
     ]
   ) {
     assertEquals((await failure(git.run(line.split(" ")), "is not supported")).exitCode, 128, line);
   }
-
-  const config = { "rebase.missingCommitsCheck": "error", "diff.relative": true };
-  const copy = await Git.clone(git.directory, `${root}/copy`, { env, config });
-  Deno.mkdirSync(`${copy.directory}/d`);
-  await failure(copy.run(["rebase", "-i", "HEAD"]), "rebase.missingCommitsCheck");
-  await failure(copy.run(["-C", "d", "diff"]), "diff.relative");
-  assertEquals([await copy.diff(), (await copy.rebase("HEAD")).conflicts], ["", []]);
 });
 
 testBare("a push to a host that is down is `unavailable`", async (git, root) => {

@@ -42,6 +42,13 @@ async function checkInstance(method, place) {
   assertEquals((await tip(git)).author.name, "Ada");
 }
 
+async function checkCommitter(git, method) {
+  const date = new Date(1e12);
+  const options = { branch: "side", base: "side", committer: "Bob <b@example.com>" };
+  await git[method]("Edit", { c: "new" }, { ...options, committerDate: date });
+  assertEquals((await tip(git, "side")).committer, { name: "Bob", email: "b@example.com", date });
+}
+
 async function checkDryRun({ git }, method, revision) {
   const before = await git.resolve("main");
   const { head } = await git[method](revision, { dryRun: true });
@@ -113,6 +120,9 @@ async function checkDiff(method, { git }) {
 
 /** Each name has a method, and then the options whose effects the case sees. */
 const CASES = {
+  async "commitEdit committer committerDate"({ git }) {
+    await checkCommitter(git, "commitEdit");
+  },
   async "commitEdit followRenames"({ git }) {
     const options = { branch: "side", base: await git.resolve("side"), followRenames: true };
     await git.commitFiles("Move", { d: { renamedFrom: "c" } }, { branch: "side" });
@@ -184,6 +194,9 @@ const CASES = {
   },
   async runBytes({ git }) {
     assertEquals(await git.runBytes(["stripspace"], latin1("é ")), latin1("é\n"));
+  },
+  async "commitFiles committer committerDate"({ git }) {
+    await checkCommitter(git, "commitFiles");
   },
   async "commitFiles branch base author date allowEmpty sign"({ git }) {
     const date = new Date(1e12);

@@ -18,7 +18,7 @@ import { commitSteps, type WalkedCommit } from "../rev_list.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import type { Context } from "../verbs/context.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";
-import { filters, literal, nameOf, refuseAmbiguous } from "./names.ts";
+import { filters, isUnborn, literal, nameOf, refuseAmbiguous } from "./names.ts";
 import { misuse } from "./signatures.ts";
 
 /**
@@ -138,7 +138,7 @@ export function* listCommits(
   revision: string,
   { limit = Infinity, skip = 0, paths, since, follow }: GitLogOptions,
 ): Steps<LoggedCommit[]> {
-  if (revision === "HEAD" && context.tryRevision("HEAD") === undefined) return [];
+  if (isUnborn(context, revision)) return [];
 
   // An end of a range may be a push's zero id, or lie beyond a shallow clone. It reaches no commit.
   const { algorithm, objects } = context.repo;

@@ -40,6 +40,16 @@ export function revisionOf(context: Context, revision: string): ByteString {
   return nameOf(revision);
 }
 
+/** Whether a revision names the current branch, and that has no commit yet. */
+export function isUnborn(context: Context, revision: string): boolean {
+  const { repo } = context;
+  const name = encodeText(revision);
+  const branch = repo.headBranch();
+  const isCurrent = name === "HEAD" || branch === name || branch === `refs/heads/${name}`;
+  // A tag may have the branch's name.
+  return isCurrent && repo.head() === undefined && context.tryRevision(name) === undefined;
+}
+
 /** The id that a revision means. */
 export function idOf(context: Context, revision: string): ObjectId {
   refuseAmbiguous(context, revision);
@@ -95,8 +105,8 @@ export function storedPath(path: string): ByteString {
   return encodeText(path).split("/").filter((name) => name !== "" && name !== ".").join("/");
 }
 
-/** A moment in the form of a signature, in the local time zone. */
-export function dateOf(date: Date): ByteString {
+/** A moment in the form of a signature, by default in the local time zone. */
+export function dateOf(date: Date, zone?: string): ByteString {
   const seconds = Math.floor(date.getTime() / 1000);
-  return `@${seconds} ${localZone(seconds)}`;
+  return `@${seconds} ${zone ?? localZone(seconds)}`;
 }

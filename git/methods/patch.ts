@@ -6,7 +6,7 @@
 import { type ByteString, decodeText, isUtf8 } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { Context } from "../verbs/context.ts";
-import { filters, nameOf, refuseAmbiguous } from "./names.ts";
+import { filters, isUnborn, nameOf, refuseAmbiguous } from "./names.ts";
 import { misuse } from "./signatures.ts";
 import { treeBefore } from "./trees.ts";
 
@@ -54,7 +54,8 @@ export function diffArguments(context: Context, options: GitDiffOptions): string
 
   const revisions = [from, to].filter((name) => name !== undefined).map((name) => {
     refuseAmbiguous(context, name);
-    return name === context.repo.algorithm.zero ? context.treeOf(undefined) : nameOf(name);
+    const isEmpty = name === context.repo.algorithm.zero || isUnborn(context, name);
+    return isEmpty ? context.treeOf(undefined) : nameOf(name);
   });
   const names = [...revisions, "--", ...filters(paths)].map(decodeText);
   return [...PLAIN_PATCH, ...staged ? ["--cached"] : [], ...names];

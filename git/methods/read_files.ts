@@ -18,7 +18,7 @@ import {
 import { isGitlinkMode, isTreeMode } from "../objects/objects.ts";
 import { matchesGlob } from "../text/glob.ts";
 import type { Context } from "../verbs/context.ts";
-import { hasWildcard, storedPath } from "./names.ts";
+import { hasWildcard, isUnborn, storedPath } from "./names.ts";
 import { peeledId } from "./trees.ts";
 
 /**
@@ -76,7 +76,7 @@ export function* readFiles(
 ): Steps<Map<string, Uint8Array>> {
   const { repo } = context;
   const files = new Map<string, Uint8Array>();
-  if (revision === "HEAD" && repo.head() === undefined) return files;
+  if (isUnborn(context, revision)) return files;
 
   const root = peeledId(context, revision, "tree");
   const blobs = yield* findBlobs(repo.objects, root, paths.map(storedPath));

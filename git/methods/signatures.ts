@@ -102,6 +102,8 @@ const COMMIT_FILES: Signature = {
     base: TEXT,
     author: TEXT,
     date: DATE,
+    committer: TEXT,
+    committerDate: DATE,
     allowEmpty: "boolean",
     sign: "boolean",
   },

@@ -14,7 +14,7 @@ import { isGitlinkMode, isLinkMode, isTreeMode, MODE_EXECUTABLE } from "../objec
 import { findInTree, relativeTo } from "../revision.ts";
 import { type Context, refuse } from "../verbs/context.ts";
 import { makePathspec } from "../verbs/revisions.ts";
-import { filters, idOf } from "./names.ts";
+import { filters, idOf, isUnborn, nameOf, refuseAmbiguous } from "./names.ts";
 
 /**
  * An entry of {@linkcode Git.listTree}.
@@ -94,6 +94,7 @@ export function peeledId(context: Context, revision: string, type: "commit" | "t
 
 /** The tree that a commit changes: that of its first parent, or the empty one. */
 export function treeBefore(context: Context, revision: string): ObjectId {
+  if (isUnborn(context, revision)) return context.treeOf(undefined);
   const { parents } = commitLinks(context.repo.objects, peeledId(context, revision, "commit"));
   return context.treeOf(parents[0]);
 }
@@ -107,10 +108,10 @@ export function listTree(
   const { repo } = context;
   const names = encodeText(path).split("/").filter((name) => name !== "" && name !== ".");
   const base: ByteString = names.map((name) => `${name}/`).join("");
-  const isUnborn = revision === "HEAD" && repo.head() === undefined;
-  if (isUnborn && base === "") return [];
+  const isEmpty = isUnborn(context, revision);
+  if (isEmpty && base === "") return [];
 
-  const folder = findInTree(repo, peeledId(context, revision, "tree"), base);
+  const folder = isEmpty ? undefined : findInTree(repo, peeledId(context, revision, "tree"), base);
   if (folder === undefined || !isTreeMode(folder.mode)) {
     refuse("not_found", encodeText(`'${revision}' has no folder '${path}'`));
   }
@@ -126,15 +127,27 @@ export function listTree(
   }));
 }
 
-/** Reads a file of a revision. A folder, a submodule and `HEAD` before the first commit have none. */
+/** Reads a file of a revision. A folder, a submodule and a branch without a commit have none. */
 export function findFile(context: Context, revision: string, path: string): Uint8Array | undefined {
   const { repo } = context;
-  if (revision === "HEAD" && repo.head() === undefined) return undefined;
+  if (isUnborn(context, revision)) return undefined;
 
   const name = relativeTo(encodeText(path), "");
   const entry = findInTree(repo, peeledId(context, revision, "tree"), name);
   if (entry === undefined || isTreeMode(entry.mode) || isGitlinkMode(entry.mode)) return undefined;
   return new Uint8Array(readBlob(repo.objects, entry.id));
+}
+
+/** Reads a file of a revision, or of the index if the revision is empty. */
+export function readFile(context: Context, revision: string, path: string): Uint8Array {
+  refuseAmbiguous(context, revision);
+  const id = context.tryRevision(nameOf(`${revision}:${path}`));
+  if (id !== undefined) return new Uint8Array(readBlob(context.repo.objects, id));
+
+  // An unknown revision has a message of its own.
+  if (revision !== "" && !isUnborn(context, revision)) idOf(context, revision);
+  const place = revision === "" ? "The index" : `'${revision}'`;
+  refuse("not_found", encodeText(`${place} has no file '${path}'`));
 }
 
 /** Decodes a file. Bytes that are not UTF-8 are an error, since a save would replace them for good. */
@@ -149,14 +162,16 @@ export function textOf(data: Uint8Array, path: string, keepByteOrderMark: boolea
 
 /** The newest commit that two revisions share. */
 export function mergeBase(context: Context, first: string, second: string): ObjectId | undefined {
-  const [a, b] = [first, second].map((revision) => peeledId(context, revision, "commit"));
-  return mergeBases(context.repo.objects, a!, [b!])[0];
+  const [a, b] = [first, second].map((revision) =>
+    isUnborn(context, revision) ? undefined : peeledId(context, revision, "commit")
+  );
+  return a && b && mergeBases(context.repo.objects, a, [b])[0];
 }
 
 /** The trees to compare. The zero id has no files, and `A...B` is what `B` has changed since the fork. */
 function endsOf(context: Context, revision: string, from?: string): [ObjectId, ObjectId] {
   const treeOf = (name: string) =>
-    name === context.repo.algorithm.zero
+    name === context.repo.algorithm.zero || isUnborn(context, name)
       ? context.treeOf(undefined)
       : peeledId(context, name, "tree");
   if (from !== undefined) return [treeOf(from), treeOf(revision)];

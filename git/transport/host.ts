@@ -14,11 +14,11 @@ import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { absolutePath, isDirectory } from "../_files.ts";
 import { holdsRepository } from "../repository/git_directory.ts";
 import { GitError, unlessFailing } from "../errors.ts";
-import type { Environment } from "../ident.ts";
 import { serveLfs } from "../lfs/server.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
-import { Repository } from "../repository.ts";
+import type { Repository } from "../repository.ts";
 import { Housekeeper } from "./_housekeeper.ts";
+import { NewRepositories } from "./_new_repositories.ts";
 import { RequestScope } from "./_request_scope.ts";
 import { FLUSH, packet } from "./pkt_line.ts";
 import { type PushCommand, receivePack } from "./receive_pack.ts";
@@ -76,7 +76,7 @@ export interface GitHostOptions extends PushCallbacks {
   ) => boolean | "challenge" | Promise<boolean | "challenge">;
   /** Serve a page at the base path that lists the repositories which the visitor may read. Default false. */
   readonly list?: boolean;
-  /** Make a bare repository when somebody pushes to one that is not there. Default false. */
+  /** Make a bare repository when somebody pushes to one that is not there. A refused push leaves none. Default false. */
   readonly create?: boolean;
   /**
    * Refs that clients neither see nor change, nor get what only such refs reach. A symbolic ref,
@@ -356,7 +356,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     report: (...outcome) => callSafely(() => options.onPacked?.(...outcome), printFailure),
   });
   const hooks = new HostHooks({ root: encodeText(root), isEnabled: options.hooks, timeoutMs });
-  const { environment } = hooks;
+  const repositories = new NewRepositories(hooks.environment);
   let active = 0;
   const begin = (): RequestScope => {
     active++;
@@ -393,7 +393,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
         endpoint: `${publicOrigin(request)}${base}/${match[1]}/info/lfs`,
         body: bodyChunks(request, bodyLimit, scope),
         open: (write) =>
-          openForLfs(options, root, { repository: name, write, request }, environment),
+          openForLfs(options, root, { repository: name, write, request }, repositories, scope),
       }).finally(() => scope.close());
     }
     const service = action === "info/refs" ? url.searchParams.get("service") : action;
@@ -405,10 +405,12 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     }
 
     const write = service === "git-receive-pack";
-    const found = findRepository(root, name);
+    let found = findRepository(root, name);
     if (found !== undefined) name = ownName(root, found) ?? name;
     const refused = await refusal(options, { repository: name, write, request });
     if (refused !== undefined) return refused;
+    // A refused first push may have ended during the wait, and taken its repository along.
+    if (found !== undefined && !holdsRepository(found)) found = undefined;
     if (
       action !== "info/refs" &&
       request.headers.get("content-type") !== `application/x-${service}-request`
@@ -436,10 +438,8 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     const scope = begin();
     let streaming = false;
     try {
-      const path = found === undefined ? `${root}/${name}` : decodeText(found);
-      if (found === undefined) Repository.init(path, { bare: true, environment }).close();
-      const repository = Repository.open(path, { environment });
-      scope.onClose(() => repository.close());
+      const path = found ?? encodeText(`${root}/${name}`);
+      const repository = repositories.open(path, scope, { isAbsent: found === undefined });
       repository.objects.retainPacks();
       const { config } = repository;
       if (config.bool(write ? "http.receivepack" : "http.uploadpack") === false) {
@@ -551,22 +551,23 @@ async function openForLfs(
   options: GitHostOptions,
   root: string,
   access: HostAccess,
-  environment: Environment,
+  repositories: NewRepositories,
+  scope: RequestScope,
 ): Promise<ByteString | Response> {
   const { repository: name, write } = access;
   // LFS clients add `.git` to every URL.
-  const found = findRepository(root, name) ?? findRepository(root, name.replace(/\.git$/, ""));
+  let found = findRepository(root, name) ?? findRepository(root, name.replace(/\.git$/, ""));
   const refused = await refusal(options, {
     ...access,
     repository: (found && ownName(root, found)) ?? name,
   });
   if (refused !== undefined) return refused;
+  if (found !== undefined && !holdsRepository(found)) found = undefined;
   if (found === undefined && !(write && options.create && !isInsideRepository(root, name))) {
     return plain(404, "Repository not found");
   }
-  using repository = found === undefined
-    ? Repository.init(`${root}/${name}`, { bare: true, environment })
-    : Repository.open(decodeText(found), { environment });
+  const path = found ?? encodeText(`${root}/${name}`);
+  const repository = repositories.open(path, scope, { isAbsent: found === undefined });
   return repository.config.bool(write ? "http.receivepack" : "http.uploadpack", true)
     ? repository.paths.commonDir
     : plain(403, "Forbidden by the repository's settings");

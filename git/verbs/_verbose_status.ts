@@ -35,6 +35,8 @@ export function showVerbose(
 
   for (const { compare, heading, prefixes } of sections) {
     const diff = Object.assign(new DiffOutput(), { patch: true, given: true });
+    // It shows all that will be committed, whatever `diff.relative` says.
+    diff.relative = "";
     diff.applyConfig(context);
     const pairs = diff.process(context, compare());
 

@@ -418,7 +418,8 @@ class Picker {
 
   #merge({ from, to }: Change, onto: ObjectId): MergeTreesResult {
     const { context, settings } = this;
-    const theirs = settings.strategy === "ours" ? from : to;
+    const strategy = settings.strategy ?? context.config.get("pull.twohead");
+    const theirs = strategy === "ours" ? from : to;
     return mergeTrees(context.repo.objects, from.tree, onto, theirs.tree, {
       base: from.label,
       ours: "HEAD",

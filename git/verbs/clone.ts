@@ -144,7 +144,7 @@ function openJob(
 ): CloneJob {
   const settings = (options.config ?? []).map(parseSetting);
   const config = outsideConfig(context, settings);
-  refuseUnreadSettings(context, "clone", config);
+  refuseUnreadSettings(context, "clone");
 
   const shape = readShape(context, config, options);
   const source = describeSource(config, name, options);

@@ -153,8 +153,23 @@ export function connect(
     traced(context, connectTo(context, url, options), options.command ?? "fetch");
 }
 
+/** Fails for the address of a remote that belongs to another version control system. */
+function refuseRemoteHelper(config: Config, url: ByteString): void {
+  for (const name of config.subsections("remote")) {
+    const urls = [
+      name,
+      ...config.all(`remote.${name}.url`),
+      ...config.all(`remote.${name}.pushurl`),
+    ];
+    if (config.get(`remote.${name}.vcs`) && urls.includes(url)) {
+      die(`remote.${name}.vcs is not supported by this Git; unset it`);
+    }
+  }
+}
+
 function connectTo(context: Context, url: ByteString, options: ConnectOptions): Transport {
   const config = options.config ?? context.config;
+  refuseRemoteHelper(config, url);
   const address = parseRemoteAddress(url);
   const custom = (program: ByteString, path: ByteString): Transport =>
     new ProcessTransport(() => [shellPath(), "-c", `${program} ${shellQuote(path)}`]);
@@ -176,6 +191,10 @@ function connectTo(context: Context, url: ByteString, options: ConnectOptions): 
       );
     case "git":
       allowed(context, config, "git");
+      // A direct connection would bypass the proxy.
+      if (config.all("core.gitproxy").some((proxy) => !/^(none( for .*)?|false|)$/i.test(proxy))) {
+        die("core.gitProxy is not supported by this Git; unset it");
+      }
       return new DaemonTransport(address.host, address.port, address.path);
     case "file": {
       allowed(context, config, "file");

@@ -261,6 +261,7 @@ export class DiffOutput {
   applyConfig(context: Context): void {
     const { config } = context;
     this.#checkMoved(context);
+    if (config.bool("diff.relative")) this.relative ??= context.prefix;
     this.orderFile ??= config.get("diff.orderfile");
     this.submodule ??= config.get("diff.submodule") as typeof this.submodule;
     if (this.findRenames === undefined) {

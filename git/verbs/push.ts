@@ -31,6 +31,7 @@ import {
 } from "./push_plan.ts";
 import { advise, statusLine } from "./_push_report.ts";
 import { pushSubmodules, type Recursion } from "./recurse.ts";
+import { parseBool } from "../config.ts";
 import { type Context, die } from "./context.ts";
 import {
   compileLeases,
@@ -50,6 +51,7 @@ export interface PushRequest extends Exchange {
   dryRun?: boolean | undefined;
   followTags?: boolean | undefined;
   force?: boolean | undefined;
+  signed?: ByteString | boolean | undefined;
   forceIfIncludes?: boolean | undefined;
   mirror?: boolean | undefined;
   noVerify?: boolean | undefined;
@@ -293,6 +295,20 @@ function hookAgrees(context: Context, { remote, url }: PushRun, refs: readonly P
   return context.runHook("pre-push", [remote.name, url], { input }) === 0;
 }
 
+/** Fails where Git would send a push certificate, since the remote's record would lack it. */
+function refuseSignedPush(
+  { config }: Context,
+  { signed }: PushRequest,
+  session: PushSession,
+): void {
+  const entry = config.entry("push.gpgsign");
+  const wish = String(signed ?? (entry === undefined ? false : entry.value ?? true));
+  const isWanted = wish.toLowerCase() === "if-asked"
+    ? session.capabilities.has("push-cert")
+    : parseBool(wish) !== false;
+  if (isWanted) die("Cannot sign the push: this Git has no signed pushes. Pass --no-signed.");
+}
+
 /** Does everything that needs the connection. */
 async function converse(context: Context, run: PushRun): Promise<Outcome> {
   const { options, remote, url } = run;
@@ -302,6 +318,7 @@ async function converse(context: Context, run: PushRun): Promise<Outcome> {
 
   try {
     const session = await PushSession.open(transport);
+    refuseSignedPush(context, options, session);
     const planned = plan(context, run, session);
     if ("problems" in planned) return planned;
 

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny, removeFile } from "../_files.ts";
 import { runChild, shellPath } from "../system/program.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unlessFailing } from "../errors.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { beginAutostash } from "./merging/autostash.ts";
@@ -17,8 +17,7 @@ import { AUTOSTASH, RebaseFolder, type Settings, TODO } from "./rebasing/folder.
 import { outline } from "./rebasing/outline.ts";
 import { isInPlace, type Plan, planSteps, readPlan } from "./rebasing/plan.ts";
 import { checkedSteps, runSteps, takeUp } from "./rebasing/sequencer.ts";
-import { formatStep, formatSteps, isIdle, type Step } from "./rebasing/todo.ts";
-import { refuseUnreadSettings } from "./settings.ts";
+import { formatStep, formatSteps, isIdle, parseSteps, type Step } from "./rebasing/todo.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { requireClean } from "./stash_commit.ts";
 import { type Context, die, Exit } from "./context.ts";
@@ -110,7 +109,6 @@ export async function resumeRebase(
       folder.remove(false);
       return 0;
     case "edit-todo": {
-      refuseUnreadSettings(context, "rebase -i");
       const steps = editList(folder, readTextIfAny(`${folder.path}/${TODO}`) ?? "");
       if (steps === undefined) return 1;
       folder.write({ [TODO]: formatSteps(steps) });
@@ -144,8 +142,9 @@ function editList(folder: RebaseFolder, list: ByteString): Step[] | undefined {
 
   try {
     // Blank lines at the top are not kept.
-    return checkedSteps(folder, folder.read(TODO) ?? "")
-      .map((step, at) => at === 0 ? { ...step, heading: undefined } : step);
+    const steps = checkedSteps(folder, folder.read(TODO) ?? "");
+    checkMissingCommits(folder, list, steps);
+    return steps.map((step, at) => at === 0 ? { ...step, heading: undefined } : step);
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     context.error(
@@ -155,6 +154,29 @@ function editList(folder: RebaseFolder, list: ByteString): Step[] | undefined {
     );
     return undefined;
   }
+}
+
+/**
+ * Follows `rebase.missingCommitsCheck`. Under `error`, it puts the deleted lines back at the end of
+ * the list, so that `--continue` loses no commit, and throws a `GitError`.
+ */
+function checkMissingCommits(folder: RebaseFolder, before: ByteString, steps: Step[]): void {
+  const { context } = folder;
+  const level = context.config.get("rebase.missingcommitscheck")?.toLowerCase();
+  if (level !== "warn" && level !== "error") return;
+
+  const kept = new Set(steps.map(({ id }) => id));
+  // The list that is being corrected may have lines that cannot be read.
+  const missing = before.split("\n")
+    .flatMap((line) => unlessFailing(() => parseSteps(context, line)) ?? [])
+    .filter((step) => step.id !== undefined && !isIdle(step) && !kept.has(step.id));
+  if (missing.length === 0) return;
+
+  const report = `These lines were deleted from the list:\n${formatSteps(missing)}` +
+    "To remove a commit on purpose, write 'drop' before it.";
+  if (level === "warn") return context.warn(report);
+  folder.write({ [TODO]: formatSteps([...steps, ...missing]) });
+  throw new GitError("invalid", `${report} The lines are back, at the end of the list.`);
 }
 
 /** Returns a list as the editor shows it. */
@@ -206,7 +228,7 @@ function settingsOf({ config }: Context, plan: Plan, options: RebaseOptions): Se
     signing: options.gpgSign ?? config.bool("commit.gpgsign"),
     signsOff: options.signoff,
     stagesResolutions: options.rerereAutoupdate,
-    strategy: options.strategy,
+    strategy: options.strategy ?? config.get("pull.twohead")?.split(" ")[0],
     strategyOptions: [
       ...options.strategyOption ?? [],
       ...options.ignoreWhitespace ? ["ignore-space-change"] : [],
@@ -334,7 +356,6 @@ export function rebase(
   names: readonly ByteString[],
   options: RebaseOptions,
 ): number {
-  if (options.interactive) refuseUnreadSettings(context, "rebase -i");
   const mode = options.rebaseMerges;
   if (typeof mode === "string" && !/^((no-)?rebase-cousins)?$/.test(mode)) {
     die(`--rebase-merges takes rebase-cousins or no-rebase-cousins, not '${mode}'`);

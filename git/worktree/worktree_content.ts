@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { concat } from "@std/bytes";
+import { concat, equals } from "@std/bytes";
 import { type ByteString, fromByteString, shellQuote, toByteString } from "../_bytes.ts";
 import { isOutOfReach, lstat, readFileIfAny, readPieces, readTextIfAny } from "../_files.ts";
 import { runProgram, shellCommand } from "../system/program.ts";
@@ -404,6 +404,19 @@ function lineEndingCodec(
   };
 }
 
+/** `core.checkRoundtripEncoding`: refuses a file whose bytes a checkout would not bring back. */
+function checkEncodingRoundTrip(
+  { config }: Repository,
+  path: ByteString,
+  data: Uint8Array,
+  encoding: string,
+): void {
+  const listed = config.get("core.checkroundtripencoding")?.toLowerCase().split(/[\s,]+/);
+  if (!listed?.includes(encoding.toLowerCase())) return;
+  if (equals(encodeFile(path, decodeFile(path, data, encoding), encoding), data)) return;
+  throw new GitError("encoding", `'${path}' changes if it is converted to UTF-8 and back`);
+}
+
 /** The codecs of a path, from the blob outwards (gitattributes, "Interaction between checkin/checkout attributes"). */
 function codecsOf(repository: Repository, path: ByteString): Codec[] {
   const settings = conversion(repository, path);
@@ -416,7 +429,11 @@ function codecsOf(repository: Repository, path: ByteString): Codec[] {
     text !== "none" && lineEndingCodec(repository, path, settings),
     encoding !== undefined && {
       toFile: (data) => data.length === 0 ? data : encodeFile(path, data, encoding),
-      toBlob: (data) => data.length === 0 ? data : decodeFile(path, data, encoding),
+      toBlob(data, { stores }) {
+        if (data.length === 0) return data;
+        if (stores) checkEncodingRoundTrip(repository, path, data, encoding);
+        return decodeFile(path, data, encoding);
+      },
     },
     filter !== undefined && {
       toFile: (data) => throughDriver(repository, settings, "smudge", path, data),

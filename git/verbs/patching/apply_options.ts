@@ -63,7 +63,8 @@ export function planOptions(context: Context, o: Options): PlanOptions {
     objects: context.findRepository()?.objects ?? new MemoryObjectStore(),
     matching: {
       ...(o.text("C") !== undefined && { context: Number(o.text("C")) }),
-      ignoreSpace: o.flag("ignore-whitespace") || o.flag("ignore-space-change"),
+      ignoreSpace: o.toggle("ignore-whitespace") ?? o.toggle("ignore-space-change") ??
+        context.config.get("apply.ignorewhitespace") === "change",
       unidiffZero: o.flag("unidiff-zero"),
       anchored: true,
     },

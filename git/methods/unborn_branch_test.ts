@@ -1,0 +1,44 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { temporaryDirectory } from "../_files.ts";
+import { GitError } from "../errors.ts";
+import { Git } from "../git.ts";
+import { env, scene } from "./_test_repositories.ts";
+
+const READS: [read: (git: Git, name: string) => Promise<unknown>, nothing: unknown][] = [
+  [(git, name) => git.findFile(name, "a"), undefined],
+  [(git, name) => git.findTextFile(name, "a"), undefined],
+  [(git, name) => git.log(name), []],
+  [(git, name) => git.listTree(name), []],
+  [(git, name) => git.readFiles(name), new Map()],
+  [(git, name) => git.changedFiles(name), []],
+  [(git, name) => git.changedFiles(name, { from: name }), []],
+  [(git, name) => git.diff({ commit: name }), ""],
+  [(git, name) => git.mergeBase(name, name), undefined],
+];
+
+ifAllowed.test("a read of the branch that has no commit yet finds nothing", async () => {
+  using root = temporaryDirectory();
+  const git = await Git.init(root.path, { env, bare: true, initialBranch: "größe" });
+
+  for (const [read, nothing] of READS) {
+    for (const name of ["HEAD", "größe", "refs/heads/größe"]) {
+      assertEquals(await read(git, name), nothing, `${read} of ${name}`);
+    }
+    await assertRejects(() => read(git, "misspelt"), GitError, "misspelt");
+  }
+  await assertRejects(() => git.readFile("größe", "a"), GitError, "'größe' has no file 'a'");
+});
+
+ifAllowed.test("`readTextFile()` tells an absent file from an unknown revision", async () => {
+  using place = await scene();
+  for (
+    const [revision, message] of [
+      ["main", "'main' has no file 'größe.json'"],
+      ["mian", "unknown revision 'mian'"],
+    ] as const
+  ) {
+    const read = () => place.git.readTextFile(revision, "größe.json");
+    assertEquals((await assertRejects(read, GitError, message)).code, "not_found");
+  }
+});
