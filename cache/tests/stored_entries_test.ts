@@ -1,7 +1,8 @@
 // @ts-nocheck: tests need no type annotations
-/** The entries of a `TieredCache` that releases have left in Redis and in a `kv` database. */
+/** The entries of a `TieredCache` that releases have left in Redis, a `kv` database and Deno KV. */
 import { assertEquals } from "@std/assert";
 import { stub } from "@std/testing/mock";
+import { Buffer } from "node:buffer";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
@@ -21,6 +22,7 @@ import { RedisClient } from "../redis_client/mod.ts";
 
 const IN_REDIS = { folder: new URL("../testdata/folders/redis/", import.meta.url), format: 2 };
 const IN_KV = { folder: new URL("../testdata/folders/database/", import.meta.url), format: 2 };
+const IN_DENO_KV = { folder: new URL("../testdata/folders/deno_kv/", import.meta.url), format: 2 };
 const START_MS = Date.parse("2025-03-01T00:00Z");
 const HOUR_MS = 3_600_000;
 
@@ -103,6 +105,14 @@ recordFixtures("tiered caches", async () => {
   await writeEntries(db);
   await db.close();
   saveFixture(newFixture(IN_KV), packFolder(folder.path));
+
+  using kv = await Deno.openKv(":memory:");
+  await writeEntries(kv);
+  const records = await Array.fromAsync(
+    kv.list({ prefix: [] }),
+    ({ key, value }) => ({ key, base64: Buffer.from(value).toString("base64") }),
+  );
+  saveFixture(newFixture(IN_DENO_KV), {}, records);
 });
 
 ifAllowed.test("stored entries in Redis keep their types, tags and lifetimes", () =>
@@ -124,4 +134,15 @@ ifAllowed.test("stored entries in a `kv` database keep their types, tags and lif
     unpackFixture(fixture, folder.path);
     await using db = await Database.open(folder.path);
     await checkEntries(db, clock);
+  }));
+
+ifAllowed.test("stored entries in Deno KV keep their types, tags and lifetimes (Deno)", () =>
+  checkFixtures(IN_DENO_KV, async (fixture) => {
+    const clock = new ManualClock(START_MS);
+    using _now = stub(Date, "now", () => clock.now());
+    using kv = await Deno.openKv(":memory:");
+    for (const { key, base64 } of factsOf(fixture)) {
+      await kv.set(key, new Uint8Array(Buffer.from(base64, "base64")));
+    }
+    await checkEntries(kv, clock);
   }));

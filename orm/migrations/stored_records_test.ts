@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-/** Migrations whose records of declared rules releases have written, and databases left halfway. */
+/** Migrations whose records of rules, grants and guards releases have written, and killed blocks. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { execFileSync } from "node:child_process";
@@ -19,6 +19,10 @@ import { cluster, findPrograms, postgresTest } from "../postgres/_test_cluster.t
 
 const RULES = {
   folder: new URL("../testdata/folders/declared_rules/", import.meta.url),
+  format: 1,
+};
+const GUARDS = {
+  folder: new URL("../testdata/folders/declared_guards/", import.meta.url),
   format: 1,
 };
 const BLOCKS = {
@@ -157,5 +161,66 @@ postgresTest(
       );
       assertEquals(await findReadableViews(), ["accepted"]);
       assertEquals(await resume(), ["0002_block"]);
+    }),
+);
+
+const tags = orm.table("tags", { name: orm.text() });
+
+function guardedTable(name, policies, grants = {}) {
+  return orm.table(name, { owner: orm.text() }, (t) => ({
+    policies: policies.map((policy) =>
+      orm.policy(policy, { using: orm.matchesSetting(t.owner, "app.user") })
+    ),
+    grants,
+  }));
+}
+
+const archive = guardedTable("archive", ["own"]);
+const GUARDED = [archive, guardedTable("notes", ["own"], { [READER]: ["select"] }), tags];
+
+recordFixtures("declared guards", async () => {
+  using folder = temporaryFolder();
+  await using db = orm.open(await cluster.createDatabase());
+  const next = (history, models, title, options = {}) =>
+    orm.generateMigration(history, models, title, options, db);
+  const notes = guardedTable("notes", []);
+
+  const start = await next([], [notes], "start");
+  const history = [
+    start,
+    await next([start], [guardedTable("notes", ["own"])], "a"),
+    await next([start], [notes, tags], "b"),
+  ];
+  const renames = { tables: { notes: "archive" } };
+  history.push(await next(history, [archive, notes, tags], "replace", renames));
+  history.push(await next(history, GUARDED, "guard"));
+
+  for (const migration of history) await orm.writeMigration(folder.path, migration);
+  saveFixture(newFixture(GUARDS), packFolder(folder.path));
+});
+
+postgresTest(
+  "stored branches apply, and a model can remove the guard and the grant that they record",
+  () =>
+    checkFixtures(GUARDS, async (fixture) => {
+      using folder = temporaryFolder();
+      unpackFixture(fixture, folder.path);
+      await using db = orm.open(await cluster.createDatabase());
+      const readAccess = async () => {
+        const [access] = await db.query(orm.sql`SELECT
+        (SELECT string_agg(tablename, ',' ORDER BY tablename) FROM pg_policies) AS guarded,
+        has_table_privilege(${READER}, 'notes', 'SELECT') AS granted`);
+        return access;
+      };
+
+      const history = await orm.readMigrations(folder.path);
+      await orm.migrateUp(db, history);
+      assertEquals((await orm.checkSchema(db, GUARDED)).statements, []);
+      assertEquals(await readAccess(), { guarded: "archive,notes", granted: true });
+
+      const models = [archive, guardedTable("notes", []), tags];
+      const opening = await orm.generateMigration(history, models, "open", {}, db);
+      await orm.migrateUp(db, [...history, opening], { allowLoss: true });
+      assertEquals(await readAccess(), { guarded: "archive", granted: false });
     }),
 );

@@ -52,10 +52,10 @@ function apply(tx, { seat, guest, ttlMs, expires, isLeaving }) {
   return { seat, bookedMs: tx.nowMs };
 }
 
-function start(dataDir, now) {
+function start(dataDir, now, version = 2) {
   const transport = new MemoryNetwork().transport(1n);
   const clock = { ...systemClock, now };
-  return ReplicatedStore.start({ ...MEMBER, dataDir, transport, clock, apply, version: 2 });
+  return ReplicatedStore.start({ ...MEMBER, dataDir, transport, clock, apply, version });
 }
 
 const propose = (store, { command, options }) => store.propose(command, { ...options, ...PATIENT });
@@ -86,6 +86,14 @@ recordFixtures("replicated stores", async () => {
   await second.close();
   saveFixture(newFixture(FIXTURES), packFolder(folder.path));
 });
+
+/** Does to the member's state what a power cut may do, and returns its `dataDir`. */
+function loseWritesSinceSnapshot(folder) {
+  const dataDir = join(folder, "member");
+  fs.rmSync(join(dataDir, "machine"), { recursive: true });
+  fs.renameSync(join(folder, "earlier_machine"), join(dataDir, "machine"));
+  return dataDir;
+}
 
 async function checkStore(dataDir) {
   let nowMs = timeOfStep(STEPS.length);
@@ -138,12 +146,7 @@ ifAllowed.test("a stored log replays to the same state, from the state of its sn
   checkFixtures(FIXTURES, async (fixture) => {
     using folder = temporaryFolder();
     unpackFixture(fixture, folder.path);
-
-    // A power cut loses the state's writes since the snapshot.
-    const dataDir = join(folder.path, "member");
-    fs.rmSync(join(dataDir, "machine"), { recursive: true });
-    fs.renameSync(join(folder.path, "earlier_machine"), join(dataDir, "machine"));
-    await checkStore(dataDir);
+    await checkStore(loseWritesSinceSnapshot(folder.path));
   }));
 
 ifAllowed.test("a stored backup of a `ReplicatedStore` restores to the same state", () =>
@@ -155,5 +158,19 @@ ifAllowed.test("a stored backup of a `ReplicatedStore` restores to the same stat
     const stateMachine = new KvStateMachine({ apply, version: 2 });
     const backup = { path: join(folder.path, "backup") };
     await restoreBackup(backup, { ...MEMBER, dataDir, stateMachine });
+    await checkStore(dataDir);
+  }));
+
+ifAllowed.test("an older program stops before a stored command of a later `version`", () =>
+  checkFixtures(FIXTURES, async (fixture) => {
+    using folder = temporaryFolder();
+    unpackFixture(fixture, folder.path);
+    const dataDir = loseWritesSinceSnapshot(folder.path);
+
+    const runOlder = async () => {
+      await using store = await start(dataDir, () => timeOfStep(STEPS.length), 1);
+      await readSeats(store);
+    };
+    await assertRejects(runOlder, RaftError, "version 2");
     await checkStore(dataDir);
   }));

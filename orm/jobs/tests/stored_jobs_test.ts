@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it loads a dump into the SQL engine.
 /** The tables of jobs that releases have left, with a job in every state: a SQLite file and a dump. */
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
