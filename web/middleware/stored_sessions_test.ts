@@ -60,9 +60,14 @@ ifAllowed.test("a stored session in Deno KV keeps its values until it expires (D
     let nowMs = START_MS;
     using _now = stub(Date, "now", () => nowMs);
     using kv = await Deno.openKv(":memory:");
+
+    // The entries of one record count only if one write has made them all.
+    const write = kv.atomic();
     for (const { key, base64 } of entries) {
-      await kv.set(key, new Uint8Array(Buffer.from(base64, "base64")));
+      write.set(key, new Uint8Array(Buffer.from(base64, "base64")));
     }
+    await write.commit();
+
     const app = createApp(kv);
     const checkValues = async (cookie, values) => {
       for (const [name, value] of Object.entries(values)) {
