@@ -13,7 +13,6 @@ const COMPANIONS: ReadonlyMap<string, readonly string[]> = new Map([
   ["else", ["if"]],
   ["minContains", ["contains"]],
   ["maxContains", ["contains"]],
-  ["nullable", ["type"]],
 ]);
 
 /** Describes what is wrong with one keyword of a schema, if anything is. */
@@ -57,6 +56,10 @@ export const findIgnored: Rule = (keyword, schema, documents) => {
   if (isDraft07 && isIgnoredByDraft07(keyword, schema)) return "has no effect here in draft-07";
   if (!isDraft07 && keyword === "additionalItems") return "has no effect in draft 2020-12";
 
+  if (keyword === "nullable" && schema.nullable !== false && schema.type === undefined) {
+    return 'has no effect without "type" (write { anyOf: [schema, { type: "null" }] })';
+  }
+
   const companions = COMPANIONS.get(keyword);
   if (companions === undefined || companions.some((name) => name in schema)) return undefined;
   return `has no effect without "${companions.join('" or "')}"`;
@@ -67,7 +70,8 @@ export const findUncheckedFormat: Rule = (keyword, schema) => {
   if (keyword !== "format" && keyword !== "contentEncoding") return undefined;
   const known: unknown[] = keyword === "format" ? formatNames() : [...ENCODINGS.keys()];
   if (known.includes(schema[keyword])) return undefined;
-  return `is "${schema[keyword]}", which cannot be checked (use ${known.join(", ")})`;
+  return `is "${schema[keyword]}", which cannot be checked ` +
+    `(add "${keyword}" to "allowKeywords", or use ${known.join(", ")})`;
 };
 
 /** Finds a keyword for a type that the schema excludes, such as `minLength` on an array. */

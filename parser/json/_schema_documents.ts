@@ -310,7 +310,7 @@ export class SchemaDocuments implements SchemaReader {
     const { $id, $ref } = schema;
     if (typeof $id !== "string" || schema === around.root) return undefined;
 
-    // In draft-07, `$ref` hides the keywords beside it.
+    // In draft-07, `$ref` hides an `$id` beside it.
     if (around.dialect.draft === "07" && $ref !== undefined) return undefined;
 
     // An `$id` such as `#name` or `#/definitions/a` names a place in a resource, and begins none.

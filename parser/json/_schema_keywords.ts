@@ -175,9 +175,9 @@ export function mapSubschemas(
 
 /** Tells whether a keyword looks like a check, but is none in this schema of draft-07. */
 export function isIgnoredByDraft07(keyword: string, schema: Keywords): boolean {
-  if (keyword === "$ref" || !isCheck(keyword)) return false;
+  if (!isCheck(keyword)) return false;
   if (keyword === "additionalItems" && !Array.isArray(schema.items)) return true;
-  return NEWER_KEYWORDS.includes(keyword) || typeof schema.$ref === "string";
+  return NEWER_KEYWORDS.includes(keyword);
 }
 
 /** The name in draft 2020-12 of a keyword that holds subschemas in draft-07. */

@@ -138,8 +138,7 @@ export function drawSchema(random, keywords, chances = {}) {
     if (isDraft07 && "additionalItems" in schema) schema.items = several(part);
     // Ajv skips `contains` for an array that is shorter than the tuple beside it.
     if ("prefixItems" in schema || Array.isArray(schema.items)) delete schema.contains;
-    // Ajv applies the keywords beside a `$ref`, which draft-07 ignores.
-    return isDraft07 && "$ref" in schema ? { $ref: schema.$ref } : withoutIdleKeywords(schema);
+    return withoutIdleKeywords(schema);
   };
 
   const definitions = {

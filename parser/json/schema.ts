@@ -451,6 +451,12 @@ export class JsonSchema<Value = unknown, Output = Value> {
   }
 }
 
+/** The rewrites for OpenAPI 3.0, where these keywords are booleans. */
+const EXCLUSIVE_BOUND_ADVICE: ReadonlyMap<string | undefined, string> = new Map([
+  ["exclusiveMinimum", ' (in place of true, move the number from "minimum" here; remove false)'],
+  ["exclusiveMaximum", ' (in place of true, move the number from "maximum" here; remove false)'],
+]);
+
 /** The rules for schemas; read when the first schema needs them. */
 let metaschemas: SchemaDocuments | undefined;
 
@@ -467,9 +473,10 @@ function checkAgainstMetaschemas(documents: SchemaDocuments): void {
   };
   const report = (name: string, issue: SchemaIssue | undefined) => {
     if (issue === undefined) return;
+    const advice = EXCLUSIVE_BOUND_ADVICE.get(tokensOf(issue.path).at(-1)) ?? "";
     throw new JsonSchemaError(
       "invalid",
-      `${name} is wrong at "${issue.path}": it ${issue.message}`,
+      `${name} is wrong at "${issue.path}": it ${issue.message}${advice}`,
     );
   };
 

@@ -24,13 +24,27 @@ for (const [name, make] of Object.entries(MAKERS)) {
       [{ type: "string", format: "semver" }, '"/format" is "semver", which cannot be checked'],
       [{ contentEncoding: "base46" }, "cannot be checked"],
       [{ then: STRING }, 'without "if"'],
-      [{ allOf: [STRING], nullable: true }, 'without "type"'],
-      [{ $schema: DRAFT_07, items: { $ref: "#", minItems: 1 } }, "no effect here in draft-07"],
+      [{ format: "semver" }, 'add "format" to "allowKeywords"'],
+      [{ allOf: [STRING], nullable: true }, 'write { anyOf: [schema, { type: "null" }] }'],
+      [{ minimum: 0, exclusiveMinimum: true }, 'move the number from "minimum"'],
+      [{ items: { maximum: 0, exclusiveMaximum: true } }, 'move the number from "maximum"'],
+      [{ $schema: DRAFT_07, prefixItems: [STRING] }, "no effect here in draft-07"],
       [{ items: new Map() }, "not a plain object"],
     ];
     for (const [source, message] of cases) {
       assertEquals(assertThrows(() => make(source), JsonSchemaError, message).code, "invalid");
     }
+  });
+
+  testBothWays(`\`${name}\` applies the checks beside a \`$ref\` in draft-07`, () => {
+    const items = { $ref: "#/definitions/name", type: "string", minLength: 2 };
+    const schema = make({ $schema: DRAFT_07, items, definitions: { name: { maxLength: 2 } } });
+    assertEquals(["a", "ab", "abc", 1].filter((item) => schema.isValid([item])), ["ab"]);
+  });
+
+  Deno.test(`\`${name}\` admits \`nullable: false\` without a type`, () => {
+    const schema = make({ allOf: [STRING], nullable: false });
+    assertEquals(["a", null].filter((value) => schema.isValid(value)), ["a"]);
   });
 
   testBothWays(`\`${name}\` admits annotations`, () => {

@@ -306,9 +306,7 @@ testBothWays("`JsonSchema.strict()` reads draft-07, and refuses what that draft 
   assertEquals(parsed, ["a", { n: 1 }]);
   assertEquals(check({ items: pair }, [["a", {}]]), { value: [["a", { n: 1 }]] });
 
-  const ignored = [{ prefixItems: [A] }, { additionalItems: A }, {
-    items: { $ref: "#", minItems: 1 },
-  }];
+  const ignored = [{ prefixItems: [A] }, { additionalItems: A }];
   for (const schema of ignored) {
     assertThrows(
       () => JsonSchema.strict({ $schema, ...schema }),

@@ -295,12 +295,6 @@ const VALIDATIONS: readonly Validation[] = [
     },
     valid: [[1]],
     invalid: [[0]],
-    difference: {
-      kind: "protective",
-      reason: "Draft-07 ignores a check beside `$ref`, which would let invalid values in, so the " +
-        "schema is refused. Put both in `allOf`, or use draft 2020-12.",
-      error: /has no effect here in draft-07/,
-    },
   },
 ];
 
