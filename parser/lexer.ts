@@ -74,6 +74,7 @@ export const ERROR_TOKEN = 0;
 export const END_TOKEN = 1;
 
 const RETRY_LIMIT = 256;
+const BYTE_ORDER_MARK = 0xfeff;
 
 const FIRST_CAPACITY = 256;
 const SHARED_CAPACITY = 1_024;
@@ -258,7 +259,7 @@ export class Lexer<K extends string = string> {
   /**
    * Splits a text into tokens. A run of characters that no rule matches becomes one
    * {@linkcode ERROR_TOKEN}; nothing is thrown. Pass `skipped` to collect the tokens of rules with
-   * `skip`, such as comments for a formatter. O(length).
+   * `skip`, such as comments for a formatter. A leading byte order mark is in no token. O(length).
    */
   tokenize(text: string, skipped?: TokenBuffer): TokenBuffer {
     return this.#read(text, new TokenBuffer(), skipped);
@@ -296,8 +297,13 @@ export class Lexer<K extends string = string> {
     let errorStart = -1;
     /** The place of the last empty token. A second one there could begin an endless loop. */
     let emptyAt = -1;
-    let at = 0;
-    while (at < length) {
+    const first = text.charCodeAt(0) === BYTE_ORDER_MARK ? 1 : 0;
+    /** The text as a `RegExp` sees it, so that `^` matches behind a byte order mark. */
+    const body = text.slice(first);
+    // An empty match may still leave a mode at the end of the text.
+    const last = regExps === undefined ? length - 1 : length;
+    let at = first;
+    while (at <= last) {
       let state = start;
       let rule = -1;
       let end = at;
@@ -325,7 +331,8 @@ export class Lexer<K extends string = string> {
       }
       if (regExps !== undefined) {
         for (const { index, regExp } of regExps[mode]!) {
-          const matchEnd = findMatchEnd(regExp, text, at);
+          if (at === length && table.pop[index] === 0) continue;
+          const matchEnd = first + findMatchEnd(regExp, body, at - first);
           if (matchEnd === at && (emptyAt === at || (flags[index]! & 2) === 0)) continue;
           if (matchEnd > end || (matchEnd === end && (rule < 0 || index < rule))) {
             rule = index;
@@ -335,6 +342,7 @@ export class Lexer<K extends string = string> {
         if (end === at) emptyAt = at;
       }
       if (rule < 0) {
+        if (at === length) break;
         if (errorStart < 0) errorStart = at;
         // A surrogate pair is one character of the error.
         at += isPair(text, at) ? 2 : 1;
@@ -530,7 +538,10 @@ function compile(rules: readonly TokenRule[], kinds: ReadonlyMap<string, number>
     }
     return mode;
   });
-  const empty = flat.find((_, index) => matchesPrefix(flat, index, automaton, ""));
+  const empty = flat.find(({ regExp }, index) => {
+    const mayBeEmpty = regExp !== undefined && (flags[index]! & 2) !== 0;
+    return !mayBeEmpty && matchesPrefix(flat, index, automaton, "");
+  });
   if (empty !== undefined) {
     throw new LexerDefinitionError(
       `Cannot use the rule '${empty.rule.name}': it matches the empty text`,

@@ -105,3 +105,66 @@ Deno.test("`Lexer` refuses a `RegExp` that means something else without the flag
   }
   assertEquals(firstKind(lexerOf(/\\p{2}/), "\\pp"), "wide");
 });
+
+Deno.test("Recovery keeps the statement after one that has reached its terminator", () => {
+  const lexer = new Lexer([
+    { name: "space", pattern: /\s+/, skip: true },
+    { name: "number", pattern: /\d+/ },
+    NAME,
+    ...[..."=;[],"].map((name) => ({ name, literal: name })),
+  ]);
+  const cases: [text: string, starts: string, errorCount: number][] = [
+    ["a = ; b = 2; c = 3;", "abc", 1],
+    ["a = ; b = ; c = 3;", "abc", 2],
+    ["a = [1, 2; b = 2; c = 3;", "abc", 1],
+    ["a = ; ; b = 2; c = 3;", "a;bc", 2],
+    ["a = 1; 2 3; b = 2;", "a2b", 1],
+  ];
+  for (const [text, starts, errorCount] of cases) {
+    for (const returnsEarly of [false, true]) {
+      const stream = new TokenStream(lexer, text, { pairs: [["[", "]"]] });
+      let seen = "";
+      const statement = () => {
+        seen += stream.text();
+        stream.expect("name");
+        stream.expect("=");
+        if (stream.accept("[")) stream.separated(",", "]", () => stream.expect("number"));
+        else stream.expect("number");
+        if (!(returnsEarly && stream.panicking)) stream.expect(";");
+      };
+      while (!stream.atEnd) stream.recovering(statement, [], [";"]);
+      assertEquals(seen, starts, text);
+      assertEquals(stream.diagnostics.length, errorCount, text);
+    }
+  }
+
+  // A terminator before the mistake does not end the statement.
+  const stream = new TokenStream(lexer, "a; 1; b");
+  stream.recovering(() => ["name", ";", "name"].every((kind) => stream.expect(kind)), [], [";"]);
+  assertEquals(stream.text(), "b");
+});
+
+Deno.test("`Lexer` skips a leading byte order mark, and `^` matches behind it", () => {
+  const lexer = new Lexer([{ name: "bullet", pattern: /^-/ }, NAME]);
+  const stream = new TokenStream(lexer, "\ufeff-ab");
+  assertEquals(stream.diagnostics, []);
+  assertEquals([stream.span(0), stream.span(1)], [{ start: 1, end: 2 }, { start: 2, end: 4 }]);
+  assertEquals(new TokenStream(lexer, "a\ufeff").diagnostics.length, 1);
+});
+
+Deno.test("`Lexer` leaves a mode by an empty match, also at the end of the text", () => {
+  for (const pattern of [/(?=\n|$)/, /$/]) {
+    const lexer = new Lexer([
+      { name: "space", pattern: /\s+/, skip: true },
+      NAME,
+      { name: "=", literal: "=", push: "value" },
+      { name: "value", pattern: /.+/, modes: ["value"] },
+      { name: "stop", pattern, pop: true, modes: ["value"] },
+    ]);
+    const stream = new TokenStream(lexer, "a=\nb=2");
+    const kinds = Array.from({ length: stream.length }, (_, at) => lexer.nameOf(stream.peek(at)));
+    assertEquals(kinds, ["name", "=", "stop", "name", "=", "value", "stop", "end"]);
+    assertEquals(stream.diagnostics, []);
+    assertThrows(() => new Lexer([{ name: "stop", pattern }]), LexerDefinitionError, "empty text");
+  }
+});

@@ -67,6 +67,7 @@ interface Mark extends TokenMark {
   readonly suppressed: number;
   readonly suppressedWarnings: number;
   readonly errorCount: number;
+  readonly errorStart: number;
   readonly recoveryCount: number;
 }
 
@@ -138,6 +139,8 @@ export class TokenStream<K extends string = string> {
   readonly #synchronizedAt: number[] = [];
   /** The number of errors, also of those without a diagnostic of their own. */
   #errorCount = 0;
+  /** The offset of the error that began the panic mode. */
+  #errorStart = Infinity;
   /** The number of warnings and notes among the suppressed diagnostics. */
   #suppressedWarnings = 0;
 
@@ -386,6 +389,7 @@ export class TokenStream<K extends string = string> {
     if (this.panicking) return;
     this.panicking = true;
     const { code = "syntax", span = this.span(), ...rest } = details;
+    this.#errorStart = span.start;
     const diagnostic: Diagnostic = { severity: "error", code, message, span, ...rest };
     const isConsequence = details.span === undefined && this.#behindError?.has(this.#index);
     if (isConsequence || this.#isRepeated(diagnostic)) this.#errorCount++;
@@ -423,7 +427,8 @@ export class TokenStream<K extends string = string> {
    * skipped whole, but a bracket without a partner is skipped like any other token, so it hides
    * nothing. To also skip past the brackets that the failed construct left open, pass the
    * index of its first token as `from`. Consumes at least one token if it is called twice in the
-   * same place, unless the text is at its end.
+   * same place, unless the text is at its end. Otherwise it skips nothing if the parser has read on
+   * from the error and has just consumed a token of `after`.
    *
    * @example
    * ```ts
@@ -441,6 +446,7 @@ export class TokenStream<K extends string = string> {
     after: readonly K[] = [],
     from?: number,
   ): void {
+    const isPastError = this.panicking && this.#errorStart < this.previousEnd;
     this.panicking = false;
     /** The tokens that would close the brackets that the construct has left open. */
     const left: number[] = [];
@@ -453,9 +459,13 @@ export class TokenStream<K extends string = string> {
     const stops = new Set(before.map((name) => this.lexer.kind(name)));
     const ends = new Set(after.map((name) => this.lexer.kind(name)));
     const closing = new Set(this.#closers.values());
-    if (this.#index === this.#synchronizedAt.at(-1)) this.advance();
 
-    while (!this.atEnd && !stops.has(this.#kind)) {
+    const isStuck = this.#index === this.#synchronizedAt.at(-1);
+    if (isStuck) this.advance();
+    const hasMoved = isStuck || (isPastError && this.#index !== from);
+    const hasEnded = hasMoved && ends.has(this.#kinds[this.#index - 1]!);
+
+    while (!hasEnded && !this.atEnd && !stops.has(this.#kind)) {
       const kind = this.#kind;
       if (ends.has(kind)) {
         this.advance();
@@ -716,6 +726,7 @@ export class TokenStream<K extends string = string> {
       suppressed: this.suppressed,
       suppressedWarnings: this.#suppressedWarnings,
       errorCount: this.#errorCount,
+      errorStart: this.#errorStart,
       recoveryCount: this.#synchronizedAt.length,
     };
   }
@@ -727,6 +738,7 @@ export class TokenStream<K extends string = string> {
     this.suppressed = mark.suppressed;
     this.#suppressedWarnings = mark.suppressedWarnings;
     this.#errorCount = mark.errorCount;
+    this.#errorStart = mark.errorStart;
     this.#synchronizedAt.length = mark.recoveryCount;
   }
 

@@ -21,14 +21,14 @@ function format(source, width = 80) {
     return [
       comments.some(({ endsLine }) => endsLine) ? freshLine : suffixBreak,
       comments.map(({ text, endsLine, hasEmptyLineAfter }) => [
-        text,
+        text.replaceAll("\r\n", "\n"),
         endsLine ? hardLine : " ",
         hasEmptyLineAfter ? hardLine : "",
       ]),
     ];
   }
   function after() {
-    const texts = stream.commentsAfter().map(({ text }) => text);
+    const texts = stream.commentsAfter().map(({ text }) => text.replaceAll("\r\n", "\n"));
     return texts.length > 0 ? lineSuffix(` ${texts.join(" ")}`) : "";
   }
   const token = (kind) => [before(), stream.expectText(kind), after()];
@@ -72,6 +72,11 @@ Deno.test("A formatter keeps a comment on its own line, and one empty line betwe
   assertEquals(format(text), text);
   assertEquals(format(`\n\n${text.replaceAll("\n\n", "\n\n \n")}\n\n`), text);
   assertEquals(format("deny a\n# why\n!= b;"), "deny a\n  # why\n  != b;\n");
+});
+
+Deno.test("A formatter leaves no carriage return in a block comment", () => {
+  const text = "/* a\n b */\ndeny a != b; /* c\n d */\n";
+  assertEquals(format(text.replaceAll("\n", "\r\n")), format(text));
 });
 
 Deno.test("Formatting twice equals formatting once, and no comment passes a token (seeded)", () => {
