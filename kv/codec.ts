@@ -144,8 +144,17 @@ const MAX_BIGINT_BYTES = 65_536;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
+/** Names the type of a value for an error message, such as "a string" or "null". */
+export function describeType(value: unknown): string {
+  if (value === null || value === undefined) return String(value);
+  if (value instanceof Date) return "a Date";
+  return typeof value === "object" ? "an object" : `a ${typeof value}`;
+}
+
 function checkText(codec: string, text: string): void {
-  if (typeof text !== "string") throw new EncodingError(codec, `a ${typeof text} is not a string`);
+  if (typeof text !== "string") {
+    throw new EncodingError(codec, `${describeType(text)} is not a string`);
+  }
   if (!text.isWellFormed()) throw new EncodingError(codec, "the text has half a surrogate pair");
 }
 
@@ -221,7 +230,7 @@ const FLOAT_STEP = FLOAT_HIGH === 7 ? -1 : 1;
 
 function writeNumber(out: ByteWriter, codec: string, value: number): void {
   if (typeof value !== "number") {
-    throw new EncodingError(codec, `a ${typeof value} is not a number`);
+    throw new EncodingError(codec, `${describeType(value)} is not a number`);
   }
   if (Number.isNaN(value)) throw new EncodingError(codec, "NaN has no place in the order");
   float[0] = value;
@@ -248,7 +257,7 @@ function readNumber(codec: string, bytes: Uint8Array, at: number): number {
 
 function writeBigint(out: ByteWriter, codec: string, value: bigint): void {
   if (typeof value !== "bigint") {
-    throw new EncodingError(codec, `a ${typeof value} is not a bigint`);
+    throw new EncodingError(codec, `${describeType(value)} is not a bigint`);
   }
   if (value === 0n) return out.byte(0x80);
   const negative = value < 0n;
@@ -354,8 +363,8 @@ function writeTuple(out: ByteWriter, value: Tuple): void {
       list = element;
       at = 0;
     } else {
-      const what = typeof element === "object" ? "an object" : `of type ${typeof element}`;
-      throw new EncodingError("tuple", `an element is ${what}`);
+      const advice = (element as unknown) instanceof Date ? ". Use its getTime()" : "";
+      throw new EncodingError("tuple", `an element is ${describeType(element)}${advice}`);
     }
   }
 }

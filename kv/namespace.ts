@@ -27,6 +27,7 @@ import {
   codecOf,
   codecs,
   type CodecTypes,
+  describeType,
   encodeBehind,
   encodePooled,
   rangeDecoderOf,
@@ -359,21 +360,31 @@ export class Namespace<K, V> {
 
   /** The bounds in the database of a range, which lie inside the namespace. */
   #boundsOf(range: NamespaceRange<K>): Bounds & { from: Uint8Array; to: Uint8Array } {
+    const encode = (name: keyof NamespaceRange<K>) => {
+      const key = range[name];
+      try {
+        return key === undefined ? undefined : this.encodeKey(key);
+      } catch (cause) {
+        // The codec decides, since `null` is a key in `json`.
+        if (key !== null || !(cause instanceof EncodingError)) throw cause;
+        throw new EncodingError(this.#key.name, `the bound \`${name}\` is null`, { cause });
+      }
+    };
+
     const { prefix } = range;
-    const start = prefix === undefined ? this.#prefix : this.encodeKey(prefix);
+    const start = encode("prefix") ?? this.#prefix;
     let end = prefix === undefined ? this.#end : endOf(start) ?? this.#end;
     // 0xff behind the last element of a tuple would be a part of that element.
     if (prefix !== undefined && this.#key.name === "tuple") {
       end = concat([start, Uint8Array.of(0xff)]);
     }
-    const encode = (key: K | undefined) => key === undefined ? undefined : this.encodeKey(key);
-    const inner = boundsOf({ from: start, to: end, gte: encode(range.from), lt: encode(range.to) });
+    const inner = boundsOf({ from: start, to: end, gte: encode("from"), lt: encode("to") });
     const { from, to } = boundsOf({
       ...inner,
-      gt: encode(range.gt),
-      gte: encode(range.gte),
-      lt: encode(range.lt),
-      lte: encode(range.lte),
+      gt: encode("gt"),
+      gte: encode("gte"),
+      lt: encode("lt"),
+      lte: encode("lte"),
     });
     return { from: from!, to: to! };
   }
@@ -556,7 +567,9 @@ export class Namespace<K, V> {
         typeof value !== "number" && typeof value !== "bigint" ||
         old !== undefined && typeof old !== typeof value
       ) {
-        const kind = `${old === undefined ? "nothing" : `a ${typeof old}`} and a ${typeof value}`;
+        const kind = `${old === undefined ? "nothing" : describeType(old)} and ${
+          describeType(value)
+        }`;
         throw new EncodingError(this.#value.name, `${kind} are not two numbers of one kind`);
       }
       const result = (old === undefined ? value : combine(old as number | bigint, value)) as V;

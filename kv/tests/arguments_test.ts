@@ -351,3 +351,21 @@ Deno.test("Every way to write takes a `Date` as `expires`", async () => {
   const invalid = { expires: new Date(NaN) };
   await assertRejects(() => db.put(bytes("f"), value, invalid), DatabaseOptionsError, "expires");
 });
+
+Deno.test("`Namespace` names the key or the bound that it cannot encode", async () => {
+  await sample(async (db, users) => {
+    const events = db.namespace("events", { keyEncoding: "tuple", valueEncoding: "json" });
+    const cases: [call: () => unknown, message: string][] = [
+      [() => events.get(["at", new Date(0)] as Any), "an element is a Date. Use its getTime()"],
+      [() => [...users.keys({ prefix: null } as Any)], "`prefix` is null"],
+      [() => [...events.keys({ prefix: null } as Any)], "`prefix` is null"],
+      [() => [...events.keys({ lt: null } as Any)], "`lt` is null"],
+      [() => users.get({} as Any), "an object is not a string"],
+      [() => users.get(undefined as Any), ": undefined is not a string"],
+      [() => events.sum(["n"], {} as Any), "nothing and an object are"],
+    ];
+    for (const [call, message] of cases) {
+      await assertRejects(async () => await call(), EncodingError, message);
+    }
+  });
+});
