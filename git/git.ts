@@ -1509,6 +1509,10 @@ export class Git {
       branch?: string;
       /** The author of a new commit, as `Name <mail>`. @default {the configured user} */
       author?: string;
+      /** The committer of a new commit, as `Name <mail>`. @default {the configured user} */
+      committer?: string;
+      /** The date of a new commit's committer and author, recorded in UTC. @default {now} */
+      committerDate?: Date;
       /**
        * Makes the commit and returns it as `head`, but changes no branch and no file. To publish it,
        * merge it with `fastForwardOnly`.
@@ -1523,11 +1527,11 @@ export class Git {
       "merge",
       async () => {
         const { mergeRevisions } = await loadMerge();
-        const { standInAuthor } = await loadBareMerge();
+        const { setIdentities } = await loadBareMerge();
         return repeatable(async (context) => {
           const { message, squash } = request;
           refuseAmbiguous(context, revision);
-          standInAuthor(context, "merge", request);
+          setIdentities(context, "merge", request);
           const code = await mergeRevisions(context, [nameOf(revision)], {
             squash,
             message: message === undefined ? [] : [commitText(context, message)],
@@ -1682,6 +1686,10 @@ export class Git {
     branch?: string;
     /** The author of a new commit, as `Name <mail>`. @default {the configured user} */
     author?: string;
+    /** The committer of a new commit, as `Name <mail>`. @default {the configured user} */
+    committer?: string;
+    /** The date of a new commit's committer and author, recorded in UTC. @default {now} */
+    committerDate?: Date;
     /**
      * Makes the commit and returns it as `head`, but changes no branch and no file. To publish it,
      * merge it with `fastForwardOnly`.
@@ -1694,10 +1702,10 @@ export class Git {
     return await this.#integrate(
       "revert",
       async () => {
-        const { standInAuthor } = await loadBareMerge();
+        const { setIdentities } = await loadBareMerge();
         const pick = await loadPick("revert", revision, request);
         return (context) => {
-          standInAuthor(context, "revert", request);
+          setIdentities(context, "revert", request);
           return pick(context);
         };
       },

@@ -101,13 +101,12 @@ export function writeCommit(
     tree: ObjectId;
     parents: ObjectId[];
     author: ByteString;
-    committer?: ByteString;
+    committer: ByteString;
     message: ByteString;
   },
   sign?: ByteString | boolean,
 ): ObjectId {
-  const committer = commit.committer ?? context.ident("committer");
-  return storeCommit(context, { ...commit, committer, extra: [] }, sign);
+  return storeCommit(context, { ...commit, extra: [] }, sign);
 }
 
 function isLocked(error: unknown): boolean {

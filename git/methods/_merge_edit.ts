@@ -64,7 +64,11 @@ function fileAt({ repo }: Context, tree: ObjectId, path: ByteString): Version | 
 }
 
 /** Lists the files that an edit changes, with their versions before and after it. */
-function editedFiles(context: Context, base: ObjectId, changes: readonly CopiedChange[]) {
+function editedFiles(
+  context: Context,
+  base: ObjectId | undefined,
+  changes: readonly CopiedChange[],
+) {
   const [before, after] = [context.treeOf(base), applyChanges(context, base, changes)];
   // Of several files with one source, the first is its new name and the others are new files.
   const renames = Map.groupBy(changes, ({ source }) => source);
@@ -88,14 +92,14 @@ function editedFiles(context: Context, base: ObjectId, changes: readonly CopiedC
 function* withCurrent(
   context: Context,
   files: readonly Versions[],
-  base: ObjectId,
-  tip: ObjectId,
+  base: ObjectId | undefined,
+  tip: ObjectId | undefined,
   followRenames: boolean,
 ): Steps<Versions[]> {
   const tree = context.treeOf(tip);
   const old = files.filter((file) => file.base !== undefined);
   const paths = old.map((file) => file.base!.path);
-  const places = yield* followFiles(context.repo.objects, base, tip, paths);
+  const places = base && tip ? yield* followFiles(context.repo.objects, base, tip, paths) : [];
 
   const followed = places.map(({ path, isDeleted }, at): Versions => {
     const file = old[at]!;
@@ -187,14 +191,14 @@ function collisions(
 /** Returns the edits that bring changes of `base` into `tip`, or the disputes, in order of path. */
 export function* mergeEdit(
   context: Context,
-  base: ObjectId,
-  tip: ObjectId,
+  base: ObjectId | undefined,
+  tip: ObjectId | undefined,
   changes: readonly CopiedChange[],
   followRenames: boolean,
 ): Steps<{ edits: FileEdit[]; disputes: Dispute[] }> {
   const edited = editedFiles(context, base, changes);
   const files = yield* withCurrent(context, edited, base, tip, followRenames);
-  useAttributesOf(context, tip);
+  if (tip !== undefined) useAttributesOf(context, tip);
 
   const settled: Settled[] = [];
   const disputes = new Map<ByteString, Dispute>();

@@ -40,6 +40,8 @@ interface Merged {
 interface Target {
   branch?: string;
   author?: string;
+  committer?: string;
+  committerDate?: Date;
   dryRun?: boolean;
 }
 
@@ -57,10 +59,11 @@ export function isDirect({ repo }: Context, { branch, dryRun }: Target): boolean
   return ![name, `refs/heads/${name}`].includes(repo.headBranch() ?? "HEAD");
 }
 
-/** Makes `author` the author of the commits that a verb makes in the working tree. */
-export function standInAuthor(context: Context, method: string, request: Target): void {
-  if (request.author !== undefined) {
-    context.standIns.author = signatureOf(context, method, "author", request);
+/** Sets the people and dates of the commits that a verb makes in the working tree. */
+export function setIdentities(context: Context, method: string, request: Target): void {
+  for (const role of ["author", "committer"] as const) {
+    if (request[role] === undefined && request.committerDate === undefined) continue;
+    context.standIns[role] = signatureOf(context, method, role, request);
   }
 }
 
@@ -213,10 +216,11 @@ export function mergeIntoBranch(
     if (message === "") throw misuse("merge", "the message is empty");
 
     const author = signatureOf(context, "merge", "author", request);
+    const committer = signatureOf(context, "merge", "committer", request);
     const parents = request.squash ? [tip] : [tip, theirs];
     const id = writeCommit(
       context,
-      { tree: merge.tree, parents, author, message },
+      { tree: merge.tree, parents, author, committer, message },
       options.gpgSign,
     );
     return moved(id, `merge ${name}: Merge made`);
@@ -270,7 +274,14 @@ export function revertOnBranch(
       }
 
       const author = signatureOf(context, "revert", "author", request);
-      head = writeCommit(context, { tree: merge.tree, parents: [head], author, message });
+      const committer = signatureOf(context, "revert", "committer", request);
+      head = writeCommit(context, {
+        tree: merge.tree,
+        parents: [head],
+        author,
+        committer,
+        message,
+      });
     }
     return moved(head, `revert: ${nameOf(revision)}`);
   });

@@ -24,7 +24,7 @@ import type { LockSleep } from "./lock_wait.ts";
  * @category The class Git
  */
 export interface CommitEditOptions extends CommitFilesOptions {
-  /** The revision that the edit began with. */
+  /** The revision that the edit began with. The zero id stands for no files. */
   base: string;
   /**
    * Saves an edit into the file that has got its file's content, unchanged, in the commit that deleted
@@ -97,12 +97,12 @@ export function commitEdit(
   const draft = draftOf(context, "commitEdit", text, changes, options);
 
   async function plan(tip: ObjectId | undefined): Promise<Step<EditResult>> {
-    const parent = tip ?? draft.base!;
-    const merge = mergeEdit(context, draft.base!, parent, changes, options.followRenames ?? false);
+    const parent = tip ?? draft.base;
+    const merge = mergeEdit(context, draft.base, parent, changes, options.followRenames ?? false);
     const { edits, disputes } = await runPaced(merge, undefined);
     if (disputes.length > 0) {
       const conflicts = disputes.map((dispute) => describeConflict(context, dispute));
-      return { newId: undefined, reason: "", result: { head: parent, written: [], conflicts } };
+      return { newId: undefined, reason: "", result: { head: parent!, written: [], conflicts } };
     }
 
     const tree = editTree(context.repo.objects, context.treeOf(parent), edits);

@@ -41,7 +41,7 @@ export interface CommitFilesOptions {
   branch?: string;
   /**
    * The revision that the edit began with. If one of the files has changed since, the call fails.
-   * It may be left out, but not be `undefined` or `null`.
+   * The zero id stands for no files. It may be left out, but not be `undefined` or `null`.
    *
    * @default {the later version of a file wins}
    */
@@ -66,6 +66,7 @@ export interface CommitFilesOptions {
 /** A commit that can be made on top of any tip. */
 interface Draft {
   readonly ref: ByteString;
+  /** The commit that the edit began with; `undefined` also for the zero id. */
   readonly base: ObjectId | undefined;
   readonly paths: readonly ByteString[];
   readonly author: ByteString;
@@ -85,9 +86,11 @@ export function draftOf(
   const message = cleanupMessage(encodeText(text), "whitespace", "#");
   if (message === "") throw misuse(method, "the message is empty");
 
+  const { zero } = context.repo.algorithm;
+  const { base = zero } = options;
   return {
     ref: branchOf(context, method, options.branch),
-    base: options.base === undefined ? undefined : peeledId(context, options.base, "commit"),
+    base: base === zero ? undefined : peeledId(context, base, "commit"),
     author: signatureOf(context, method, "author", options),
     method,
     paths: touchedPaths(changes),
@@ -97,13 +100,19 @@ export function draftOf(
 }
 
 /** Fails if one of the edited files is not in a commit as it was in the draft's base. */
-function refuseStale(context: Context, { base, paths }: Draft, tip: ObjectId | undefined): void {
-  if (base === undefined || base === tip) return;
+function refuseStale(
+  context: Context,
+  { base, paths, options }: Draft,
+  tip: ObjectId | undefined,
+): void {
+  if (options.base === undefined || base === tip) return;
 
   const idIn = (commit: ObjectId | undefined, path: ByteString) =>
     findInTree(context.repo, context.treeOf(commit), path)?.id;
   const stale = paths.find((path) => idIn(base, path) !== idIn(tip, path));
-  if (stale) refuse("conflict", `Cannot commit '${stale}': it has changed since ${base}`);
+  if (stale) {
+    refuse("conflict", `Cannot commit '${stale}': it has changed since ${base ?? options.base}`);
+  }
 }
 
 /** Stores the commit of a draft. */

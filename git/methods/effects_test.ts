@@ -49,6 +49,25 @@ async function checkCommitter(git, method) {
   assertEquals((await tip(git, "side")).committer, { name: "Bob", email: "b@example.com", date });
 }
 
+/** Without a configured identity, both through the working tree and directly. */
+async function checkIdentities({ git: { directory } }, method, revision) {
+  const anonymous = Object.entries(env).filter(([name]) => !/^GIT_(AUTHOR|COMMITTER)_/.test(name));
+  const git = await Git.open(directory, {
+    env: { ...Object.fromEntries(anonymous), TZ: "Asia/Tokyo" },
+    config: { "user.useConfigOnly": "true" },
+  });
+  const people = { author: "Zoë <z@example.com>", committer: "Bob <b@example.com>" };
+
+  for (const branch of ["ahead", "main"]) {
+    await git[method](revision, { branch, ...people, committerDate: new Date(1e12) });
+    const commit = await git.run(["cat-file", "commit", branch]);
+    assertEquals(commit.match(/^(author|committer) .*/gm), [
+      `author ${people.author} 1000000000 +0000`,
+      `committer ${people.committer} 1000000000 +0000`,
+    ]);
+  }
+}
+
 async function checkDryRun({ git }, method, revision) {
   const before = await git.resolve("main");
   const { head } = await git[method](revision, { dryRun: true });
@@ -160,6 +179,8 @@ const CASES = {
   },
   "merge branch author": (place) => checkTarget(place, "merge", "side"),
   "revert branch author": (place) => checkTarget(place, "revert", "main"),
+  "merge committer committerDate": (place) => checkIdentities(place, "merge", "side"),
+  "revert committer committerDate": (place) => checkIdentities(place, "revert", "main"),
   "open config env hooks": (place) => checkInstance("open", place),
   "init config env hooks": (place) => checkInstance("init", place),
   "clone config env hooks": (place) => checkInstance("clone", place),

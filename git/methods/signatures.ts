@@ -94,7 +94,13 @@ const DIFF: Signature = {
   exclusive: [["to", "staged"], ["commit", "from"], ["commit", "to"], ["commit", "staged"]],
 };
 const PICK: Signature = { parameters: { revision: NAME }, options: { mainline: "nonNegative" } };
-const TARGET = { branch: TEXT, author: TEXT, dryRun: "boolean" } as const;
+const TARGET = {
+  branch: TEXT,
+  author: TEXT,
+  committer: TEXT,
+  committerDate: DATE,
+  dryRun: "boolean",
+} as const;
 const COMMIT_FILES: Signature = {
   parameters: { message: TEXT, files: FILES },
   options: {

@@ -108,10 +108,9 @@ export function listTree(
   const { repo } = context;
   const names = encodeText(path).split("/").filter((name) => name !== "" && name !== ".");
   const base: ByteString = names.map((name) => `${name}/`).join("");
-  const isEmpty = isUnborn(context, revision);
-  if (isEmpty && base === "") return [];
+  if (isUnborn(context, revision)) return [];
 
-  const folder = isEmpty ? undefined : findInTree(repo, peeledId(context, revision, "tree"), base);
+  const folder = findInTree(repo, peeledId(context, revision, "tree"), base);
   if (folder === undefined || !isTreeMode(folder.mode)) {
     refuse("not_found", encodeText(`'${revision}' has no folder '${path}'`));
   }

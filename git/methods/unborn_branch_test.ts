@@ -10,6 +10,7 @@ const READS: [read: (git: Git, name: string) => Promise<unknown>, nothing: unkno
   [(git, name) => git.findTextFile(name, "a"), undefined],
   [(git, name) => git.log(name), []],
   [(git, name) => git.listTree(name), []],
+  [(git, name) => git.listTree(name, { path: "pages" }), []],
   [(git, name) => git.readFiles(name), new Map()],
   [(git, name) => git.changedFiles(name), []],
   [(git, name) => git.changedFiles(name, { from: name }), []],
@@ -40,5 +41,22 @@ ifAllowed.test("`readTextFile()` tells an absent file from an unknown revision",
   ) {
     const read = () => place.git.readTextFile(revision, "größe.json");
     assertEquals((await assertRejects(read, GitError, message)).code, "not_found");
+  }
+});
+
+ifAllowed.test("the zero id as `base` guards the first save", async () => {
+  const base = "0".repeat(40);
+  for (const method of ["commitFiles", "commitEdit"] as const) {
+    using root = temporaryDirectory();
+    const git = await Git.init(root.path, { env, bare: true, initialBranch: "main" });
+    await git[method]("First", { a: "one" }, { base });
+    await git[method]("Other file", { b: "two" }, { base });
+
+    const late = git.commitFiles("Late", { a: "late" }, { base });
+    assertEquals((await assertRejects(() => late, GitError)).code, "conflict");
+    const { conflicts } = await git.commitEdit("Late", { a: "late" }, { base });
+    assertEquals(conflicts.map(({ path }) => path), ["a"]);
+    assertEquals(await git.readTextFile("main", "a"), "one");
+    assertEquals((await git.log()).map(({ message }) => message), ["Other file\n", "First\n"]);
   }
 });

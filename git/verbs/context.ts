@@ -511,9 +511,10 @@ export class Context {
   /** `Name <mail> seconds zone`. */
   ident(role: "author" | "committer", options: IdentityOptions = {}): ByteString {
     const standIn = this.standIns[role];
-    const { name, email } = standIn === undefined ? {} : parseSignature(standIn);
+    const { name, email, time, zone } = standIn === undefined ? {} : parseSignature(standIn);
+    const date = standIn && `@${time} ${zone}`;
     try {
-      return identity(role, this.config, this.env, { name, email, ...options });
+      return identity(role, this.config, this.env, { name, email, date, ...options });
     } catch (error) {
       if (error instanceof UnknownIdentityError) die(error.message);
       throw error;
