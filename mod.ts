@@ -78,7 +78,7 @@ export type {
   WebSocketServerOptions,
   WithoutConstraints,
   WithRoute,
-} from "./web/core/mod.ts";
+} from "./web/mod.ts";
 export type {
   Bindings,
   ConnectionInfo,

@@ -146,7 +146,20 @@ export class DatabaseIterator<T = [Uint8Array, Uint8Array], K = Uint8Array> impl
     return [...this];
   }
 
-  /** Transforms each entry as it is read. The end of a loop over the result closes the iterator. */
+  /**
+   * Transforms each entry as it is read. The end of a loop over the result closes the iterator.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open();
+   * const prices = db.namespace("prices", { keyEncoding: "utf8", valueEncoding: "json" });
+   * await prices.put("tea", 3);
+   * assertEquals([...prices.keys().map((name) => name.toUpperCase())], ["TEA"]);
+   * ```
+   */
   *map<U>(transform: (entry: T, index: number) => U): Generator<U, undefined> {
     let index = 0;
     for (const entry of this) yield transform(entry, index++);

@@ -223,7 +223,18 @@ export class TokenStream<K extends string = string> {
     return this.#index === 0 ? 0 : this.#ends[this.#index - 1]!;
   }
 
-  /** Kind of the token `offset` places ahead; the end token past the end. */
+  /**
+   * Kind of the token `offset` places ahead; the end token past the end.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "name", pattern: /[a-z]+/ }, { name: "=", literal: "=" }]);
+   * assertEquals(lexer.nameOf(new TokenStream(lexer, "a=b").peek()), "=");
+   * ```
+   */
   peek(offset = 1): number {
     return this.#kinds[Math.min(this.#index + offset, this.#length - 1)]!;
   }

@@ -21,7 +21,7 @@ import {
   type Table,
   table,
   text,
-} from "../core.ts";
+} from "../mod.ts";
 import { sqlite } from "../sqlite/open_sqlite.ts";
 
 const USAGE = `Keep a list of tasks.
