@@ -13,7 +13,6 @@ import { ownHandler } from "../_internal/net/request_stand_in.ts";
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { isDenoTracing } from "../_internal/trace/open_telemetry.ts";
-import { adviseOnHonoMembers } from "./_hono_advice.ts";
 import { Signer } from "./_signer.ts";
 import { type AppOptions, checkAppOptions, MAX_INFLATED_BYTES } from "./app_options.ts";
 import { Context, type ContextHost, type Middleware, type RouteHandler } from "./context.ts";
@@ -26,7 +25,6 @@ import { forwarded } from "./request/forwarded.ts";
 import { inflated } from "./request/inflate.ts";
 import { requestIds } from "./request/request_labels.ts";
 import { CALL_WATCHER, CLEAR_DEADLINE, END_BODIES, HAND_OVER } from "./request/request_link.ts";
-import { trackConnections } from "./request/running_requests.ts";
 import { type ForwardedHeader, TrustedProxies } from "./request/trusted_proxies.ts";
 import { finishUpgrade } from "./request/request_origin.ts";
 import { guardUpgrade, needsUpgradeGuard } from "./request/upgrade_guard.ts";
@@ -34,24 +32,23 @@ import { headOf } from "./response/head.ts";
 import { RouteGroup } from "./route_group.ts";
 import { compilerFor } from "./routing/compiled_matcher.ts";
 import { type Chain, checkResponse, compose, responseOf } from "./routing/compose.ts";
-import { checkGuards } from "./routing/idle_guards.ts";
+import type { Endpoint } from "./routing/endpoint.ts";
+import { checkLogins } from "./routing/idle_guards.ts";
+import { selectLayers } from "./routing/layers.ts";
 import { isMounted, linkToMount, mountPrefixOf } from "./routing/mount.ts";
 import { MalformedPathError, normalizePath, pathOf } from "./routing/path.ts";
 import { redirectForms } from "./routing/prefixed.ts";
 import { RouteSet } from "./routing/route_set.ts";
 import {
   checkNotJoined,
-  type Endpoint,
   entered,
   includesMethod,
-  pathMatcher,
   type RouteTable,
   withPath,
 } from "./routing/route_table.ts";
 import type { RouteMatch } from "./routing/route_tree.ts";
 import type {
   AllVariables,
-  EitherMiddleware,
   MiddlewareList,
   ProvidedBy,
   UnlessGeneric,
@@ -133,14 +130,15 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   readonly #namesSpans = isDenoTracing();
   #notFoundHandler: RouteHandler = (c) => c.text("Not Found", 404);
   readonly #table: RouteTable;
-  #fallback: Chain | undefined;
+  /** The chain for requests without a route, and the number of layers that it was composed of. */
+  #fallback: { readonly chain: Chain; readonly layerCount: number } | undefined;
 
   /**
    * Handles a request, on any fetch-style server. It is bound to the application, so it can be
    * passed as a callback. A second argument without `remoteAddr` becomes `c.env`, and a third
    * `c.executionCtx`. A handler's error becomes a response.
    *
-   * @throws {TypeError} For every request, if a middleware misses the routes that it seems to guard.
+   * @throws {TypeError} For every request, if a built-in login runs for no route.
    */
   readonly fetch: (
     request: Request,
@@ -152,7 +150,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   constructor(options: AppOptions = {}) {
     options = checkAppOptions(options);
     const router = new RouteSet<Endpoint>(options, compilerFor(options.matcher));
-    const table: RouteTable = { router, groups: [], passing: [], unchecked: [], mounted: [] };
+    const table: RouteTable = { router, layers: [], checkedLayers: 0, mounted: [] };
     super(table, "", undefined);
     this.#router = router;
     this.#table = table;
@@ -161,8 +159,6 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     const { cookieKeys, trustedProxies, forwardedHeaders } = options;
     this.#signer = cookieKeys && new Signer("App", cookieKeys);
     this.#proxies = trustedProxies && new TrustedProxies(trustedProxies, forwardedHeaders);
-    if (this.#proxies !== undefined) trackConnections();
-    adviseOnHonoMembers(App.prototype);
 
     this.fetch = ownHandler<App["fetch"]>((request, info, executionCtx) => {
       const connection = connectionOf(request, info, executionCtx);
@@ -178,7 +174,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
       return isGuarded ? guardUpgrade(request, completed, respond) : respond();
     });
     setStartCheck(this.fetch, () => {
-      checkGuards(table);
+      checkLogins(table);
       // Each is checked once, so an application may mount itself.
       table.mounted.splice(0).forEach(runStartCheck);
     });
@@ -204,7 +200,6 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
    */
   notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
     this.#notFoundHandler = handler;
-    this.#fallback = undefined;
     return this;
   }
 
@@ -264,22 +259,6 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   override use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   override use(pattern: string, ...middleware: Middleware<Variables>[]): this;
-  /**
-   * Adds a mix of Hono's and groundwork's middleware. Only the variables of groundwork's middleware
-   * are typed.
-   */
-  override use<
-    List extends [string | EitherMiddleware<Variables>, ...EitherMiddleware<Variables>[]],
-  >(
-    this: UnlessGeneric<Variables>,
-    ...middleware: List
-  ): unknown extends ProvidedBy<List> ? this
-    : App<VariablesBehind<Variables, List>, Base> & this;
-  /** Adds middleware that was written for Hono, after a pattern if there is one. */
-  override use(
-    first: string | EitherMiddleware<Variables>,
-    ...rest: EitherMiddleware<Variables>[]
-  ): this;
   /** Adds typed middleware. The result's handlers know its variables. */
   override use<Added extends object[], List extends unknown[] = unknown[]>(
     ...middleware: MiddlewareList<Added> & List
@@ -290,7 +269,6 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     ...middleware: MiddlewareList<Added> & List
   ): App<VariablesBehind<Variables & AllVariables<Added>, List>, Base> & this;
   override use(...given: unknown[]): this {
-    this.#fallback = undefined;
     return super.use(...given as Middleware<Variables>[]);
   }
 
@@ -386,7 +364,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   }
 
   #handle(received: Request, connection: ConnectionInfo): Response | Promise<Response> {
-    checkGuards(this.#table);
+    checkLogins(this.#table);
     let asked = received;
     let info = connection;
     try {
@@ -414,9 +392,8 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
       const handler: RouteHandler = () => {
         throw error;
       };
-      return this.#run(compose(this.chainOfMiddleware(), handler), context);
+      return this.#run(compose(this.#ownMiddleware(), handler), context);
     }
-    // Without a route, the parameters are filled from the patterns whose middleware runs.
     const routed = match?.redirect === undefined ? match : undefined;
     if (routed !== undefined && path.includes("%")) guardWildcard(routed, path);
     const context: Context = new Context(
@@ -444,7 +421,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     match: RouteMatch<Endpoint>,
     location: string,
   ): Response | Promise<Response> {
-    const outer = this.chainOfMiddleware();
+    const outer = this.#ownMiddleware();
     const inner = match.route.value.middleware.filter((entry) => !outer.includes(entry));
     const middleware = [...outer, ...inner.flatMap((entry) => redirectForms.get(entry) ?? [])];
     return this.#run(compose(middleware, (c) => c.redirect(location, 308)), context);
@@ -471,7 +448,8 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     }
     // A route for every path says nothing of this one: `POST /typo` beside `GET /*` is not there.
     if ((allowed.length === 0 || (isOnlyCaught && !isOptions)) && !isWholeServer) {
-      return this.#run(this.#fallbackFor(context), context);
+      this.#addParamsOfLayers(context);
+      return this.#run(this.#fallbackChain(), context);
     }
     if (!allowed.includes("OPTIONS")) allowed.push("OPTIONS");
     const allow = allowed.join(", ");
@@ -479,41 +457,42 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
       throw new HttpError(405, undefined, { headers: { allow } });
     };
     addParams(context, neighbour);
-    const middleware = neighbour?.route.value.middleware ?? this.chainOfMiddleware();
-    return this.#run(compose(this.#withPassing(middleware, context), handler), context);
+    this.#addParamsOfLayers(context);
+    const middleware = neighbour === undefined
+      ? this.#ownMiddleware()
+      : this.#middlewareBeside(neighbour.route.value, context);
+    return this.#run(compose(middleware, handler), context);
   }
 
-  /** The chain for a path without a route, with the middleware of the group that it is below. */
-  #fallbackFor(context: Context): Chain {
-    let closest: RouteMatch<true> | undefined;
-    let group: RouteTable["groups"][number] | undefined;
-    for (const candidate of this.#table.groups) {
-      const isCloser = candidate.prefix.length > (group?.prefix.length ?? 0);
-      const match = isCloser ? pathMatcher(`${candidate.prefix}/*`)(context.path) : undefined;
-      if (match === undefined) continue;
-      group = candidate;
-      closest = match;
-    }
-    addParams(context, closest);
-
-    const handler: RouteHandler = (c) => this.#notFoundHandler(c);
-    if (group === undefined && this.#table.passing.length === 0) {
-      return this.#fallback ??= compose(this.chainOfMiddleware(), handler);
-    }
-    const middleware = group?.middleware() ?? this.chainOfMiddleware();
-    return compose(this.#withPassing(middleware, context), handler);
+  /** The middleware that was added to the application itself. */
+  #ownMiddleware(): Middleware[] {
+    return this.inheritedLayers().map(({ direct }) => direct);
   }
 
-  /** Adds to some middleware that of the passing routes for a request, where it is not there yet. */
-  #withPassing(middleware: readonly Middleware[], context: Context): Middleware[] {
-    const all = [...middleware];
-    for (const route of this.#table.passing) {
-      const match = includesMethod(route, context.method) ? route.matches(context.path) : undefined;
-      if (match === undefined) continue;
-      addParams(context, match);
-      all.push(...route.middleware.filter((entry) => !all.includes(entry)));
+  /** The chain for a path without a route, where any middleware that covers it may respond. */
+  #fallbackChain(): Chain {
+    const { layers } = this.#table;
+    if (this.#fallback?.layerCount !== layers.length) {
+      const middleware = selectLayers(layers, [], layers.length).map(({ scoped }) => scoped);
+      const chain = compose(middleware, (c) => this.#notFoundHandler(c));
+      this.#fallback = { chain, layerCount: layers.length };
     }
-    return all;
+    return this.#fallback.chain;
+  }
+
+  /** The middleware of a route for another method, up to the last that is a route for this request. */
+  #middlewareBeside(neighbour: Endpoint, { method, path }: Context): Middleware[] {
+    const last = this.#table.layers.findLast((layer) =>
+      layer.kind === "route" && includesMethod(layer, method) && layer.match(path) !== undefined
+    );
+    return neighbour.middlewareAt(Math.max(neighbour.parts.position, (last?.order ?? -1) + 1));
+  }
+
+  #addParamsOfLayers(context: Context): void {
+    for (const layer of this.#table.layers) {
+      if (!layer.pattern.includes(":") || !includesMethod(layer, context.method)) continue;
+      addParams(context, layer.match(context.path));
+    }
   }
 
   #run(chain: Chain, context: Context): Response | Promise<Response> {

@@ -623,14 +623,10 @@ Deno.test("`Context.sse()` reads the last id as the text that it was", async () 
   assertEquals(await response.text(), "data: ä-€\n\n");
 });
 
-Deno.test("a colon after a word must be spelt as text or as a parameter", async () => {
-  const ambiguous = () => new App().post("/jobs:purge", (c) => c.text("purged"));
-  assertThrows(ambiguous, Error, '"jobs%3Apurge" for text, or "jobs:purge{[^/]+}" for a parameter');
-  assertThrows(() => new App().use("/v1:admin/*", (_, next) => next()), Error, "for text");
-
+Deno.test("a colon after a word begins a parameter, unless it is encoded", async () => {
   const app = new App()
     .get("/jobs%3Apurge", (c) => c.text("purged"))
-    .get("/v:n{[^/]+}", (c) => c.text(c.param("n")))
+    .get("/v:n", (c) => c.text(c.param("n")))
     .get("/@:user/:time{\\d\\d:\\d\\d}", (c) => c.json(c.req.param()));
 
   assertEquals(await (await app.request("/jobs:purge")).text(), "purged");

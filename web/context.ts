@@ -17,6 +17,7 @@ import {
   CALL_WATCHER,
   CLEAR_DEADLINE,
   DESCEND,
+  DROP,
   END_BODIES,
   HAND_OVER,
   NOTE_ERROR,
@@ -296,7 +297,7 @@ export class Context<
    *
    * Its body can be read more than once. To pass it on after reading, use `c.req.clone()`.
    */
-  get req(): AppRequest<PathParameters> {
+  get req(): AppRequest<PathParameters, Variables> {
     return linkRequest(forOthers(this.#request), this);
   }
 
@@ -337,7 +338,8 @@ export class Context<
   /**
    * The response, once there is one: what `next()` resolved to. Until then it is an empty
    * placeholder. Setting a header on the placeholder has the same effect as
-   * {@linkcode Context.header}.
+   * {@linkcode Context.header}, and reading its `status` or `ok` throws a `TypeError`. That is also
+   * so after `next()` has rejected.
    */
   get res(): Response {
     return this.#response.current();
@@ -424,7 +426,7 @@ export class Context<
   get error(): unknown {
     if (this.#failure !== undefined) return this.#failure.error;
     throw new TypeError(
-      "Cannot read c.error: next() rejects when a handler throws; write try { await next(); } catch (error) { … }",
+      "Cannot read c.error: next() rejects when a handler throws; write try { await next(); } catch (error) { … }, or wrap the middleware in fromHono()",
     );
   }
 
@@ -1066,6 +1068,10 @@ export class Context<
 
   /** Makes the response that the application gives for an error, as if nothing had caught it. */
   errorResponse(error: unknown): Promise<Response> {
+    // Middleware has made this error's response already, and has thrown the error again.
+    const isAnswered = this.#failure !== undefined && this.#failure.error === error && this.hasRes;
+    if (isAnswered) return Promise.resolve(this.res);
+
     this.#response.discard(error);
     this.#failure = { error };
     return this.#host.errorResponse(error, this);
@@ -1078,6 +1084,15 @@ export class Context<
    */
   [ACCEPT](response: Response): Response {
     return this.#response.accept(response);
+  }
+
+  /**
+   * Forgets a response, if it is the current one, since a middleware has failed on its way out.
+   *
+   * @internal
+   */
+  [DROP](response: Response): void {
+    this.#response.drop(response);
   }
 
   /**

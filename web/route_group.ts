@@ -1,29 +1,30 @@
-import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { checkGuards, checkHandlerIsLast, noteRoute, noteUse } from "./routing/idle_guards.ts";
+import { checkHandlerIsLast, isGuard, isResponder } from "./routing/idle_guards.ts";
 import { webSocketRoute } from "./websocket/route.ts";
 import { callHandler } from "./request/hand_over.ts";
-import { routeChain } from "./routing/route_chain.ts";
-import { prefixed, redirectForms } from "./routing/prefixed.ts";
+import { Endpoint, type RouteParts } from "./routing/endpoint.ts";
+import {
+  addLayer,
+  type Layer,
+  onlyFor,
+  type Registration,
+  withAllBelow,
+} from "./routing/layers.ts";
+import { prefixed } from "./routing/prefixed.ts";
 import { markMounted } from "./routing/mount.ts";
 import {
   checkNotJoined,
   entered,
-  includesMethod,
-  pathMatcher,
   type RouteTable,
-  type Scope,
   scopes,
   tables,
   withPath,
 } from "./routing/route_table.ts";
-import { middlewareParams } from "./request/request_members.ts";
-import { markReadsRest, readsRest, restOf, restOfPath, withRest } from "./routing/wildcard_path.ts";
-import type { Context, Middleware, Next, RouteHandler } from "./context.ts";
+import { markReadsRest, readsRest, restOf } from "./routing/wildcard_path.ts";
+import type { Context, Middleware, RouteHandler } from "./context.ts";
 import type { ConnectionInfo } from "./handler.ts";
 import type { JoinedPathParams } from "./routing/path_params.ts";
 import type {
   AllVariables,
-  EitherMiddleware,
   Joinable,
   JoinedRoutes,
   MiddlewareList,
@@ -32,7 +33,6 @@ import type {
   UnlessGeneric,
   VariablesBehind,
 } from "./routing/route_types.ts";
-import type { Params } from "./routing/route_tree.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
 import type { WebSocketServerOptions } from "./websocket/types.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
@@ -50,9 +50,11 @@ type Registered = Middleware | readonly Middleware[] | RouteHandler;
 /**
  * Routes that share a prefix and middleware; see {@linkcode App.group}.
  *
- * Middleware runs for the routes that are registered after it, first registered outermost, and a
- * group's inside its parent's. A route whose last function takes `next` is middleware for that method
- * and pattern, as in `app.post("/api/*", bearerAuth(…))`.
+ * Middleware with a path covers that path and all below it, wherever it is registered. Without a path,
+ * it covers the routes that are added below the group's prefix later; in a group without a prefix,
+ * only that group's. The first registered is outermost, and a group's runs inside its parent's.
+ * A route whose last function takes `next` is middleware for exactly that method and
+ * pattern, as in `app.post("/api/*", bearerAuth(…))`.
  *
  * @example
  * ```ts
@@ -75,7 +77,7 @@ export class RouteGroup<
   readonly #table: RouteTable;
   readonly #parent: RouteGroup<string, Variables> | undefined;
   readonly #prefix: string;
-  readonly #middleware: Middleware[] = [];
+  readonly #layers: Layer[] = [];
 
   /**
    * Registers a route for `GET`, and `HEAD` unless that has its own.
@@ -132,7 +134,6 @@ export class RouteGroup<
     tables.set(this, table);
     this.#prefix = prefix;
     this.#parent = parent;
-    if (prefix !== "") table.groups.push({ prefix, middleware: () => this.chainOfMiddleware() });
     const method = <Name extends string>(
       name: Name,
     ): RouteMethod<Prefix, Variables, this, Name> => {
@@ -216,8 +217,8 @@ export class RouteGroup<
 
   /**
    * Adds middleware around the routes that are registered from now on. With a pattern first, it
-   * runs only for the paths that match it, where `/admin/*` includes `/admin` itself; the pattern
-   * is below the group's prefix.
+   * covers that path and all below it, also for earlier routes; the pattern is below the group's
+   * prefix. Wrap Hono's middleware in {@linkcode fromHono}.
    *
    * @throws {RoutePatternError} If the pattern is malformed.
    *
@@ -252,17 +253,6 @@ export class RouteGroup<
   use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   use(pattern: string, ...middleware: Middleware<Variables>[]): this;
-  /**
-   * Adds a mix of Hono's and groundwork's middleware. Only the variables of groundwork's middleware
-   * are typed.
-   */
-  use<List extends [string | EitherMiddleware<Variables>, ...EitherMiddleware<Variables>[]]>(
-    this: UnlessGeneric<Variables>,
-    ...middleware: List
-  ): unknown extends ProvidedBy<List> ? this
-    : RouteGroup<Prefix, VariablesBehind<Variables, List>> & this;
-  /** Adds middleware that was written for Hono, after a pattern if there is one. */
-  use(first: string | EitherMiddleware<Variables>, ...rest: EitherMiddleware<Variables>[]): this;
   /** Adds typed middleware. The result's handlers know its variables. */
   use<Added extends object[], List extends unknown[] = unknown[]>(
     ...middleware: MiddlewareList<Added> & List
@@ -282,12 +272,14 @@ export class RouteGroup<
     }
     checkNotJoined(this.#table, "add a middleware");
 
-    const entries = typeof first === "string"
-      ? this.#scoped("*", first, rest)
-      : this.#prefixed(middleware);
-    for (const entry of entries) {
-      this.#middleware.push(entry);
-      noteUse(this.#table, entry, this.#prefix);
+    if (typeof first === "string") this.#useAt("path", "*", first, middleware);
+    else {
+      const sharesOnly = this.#parent !== undefined && this.#parent.#prefix === this.#prefix;
+      const reach = sharesOnly ? "group" : "later";
+      const pattern = `${this.#prefix}/*`;
+      for (const inner of this.#prefixed(middleware)) {
+        this.#layers.push(this.#addLayer({ kind: "plain", method: "*", pattern, inner, reach }));
+      }
     }
     return this;
   }
@@ -360,41 +352,39 @@ export class RouteGroup<
     }
     table.isJoined = true;
     const base = this.#prefix + (prefix === "/" ? "" : prefix);
-    const outer = this.chainOfMiddleware();
-    if (table.onError !== undefined) outer.push(entering(table));
-    const hasRoutes = table.router.routes.length > 0;
-    if (hasRoutes) checkGuards(table, base);
     this.#table.mounted.push(...table.mounted);
-    const moved = new Map<Middleware, Middleware>();
-    const move = (middleware: Middleware): Middleware => {
-      const scope = scopes.get(middleware) ??
-        (hasRoutes ? undefined : { method: "*", pattern: "/*", inner: middleware });
-      return getOrInsert(moved, middleware, () => {
-        const inner = prefixed(scope?.inner ?? middleware, base);
-        if (scope === undefined) return inner;
-        return onlyFor({ ...scope, pattern: join(base, scope.pattern) }, inner);
-      });
-    };
-    const around = (inner: readonly Middleware[]) => [...outer, ...inner.map(move)];
-    for (const { method, pattern, value } of table.router.routes) {
-      this.#register(
-        method,
-        join(base, pattern),
-        around(value.middleware),
-        prefixed(value.handler, base),
-      );
-    }
-    const root = { prefix: "", middleware: () => (child as object as this).chainOfMiddleware() };
-    for (const group of [root, ...table.groups]) {
-      const middleware = around(group.middleware());
-      this.#table.groups.push({ prefix: base + group.prefix, middleware: () => middleware });
-    }
-    for (const { method, pattern, middleware } of table.passing) {
-      this.#registerPassing({ method, pattern: join(base, pattern) }, around(middleware));
+
+    const outer = this.inheritedLayers();
+    if (table.onError !== undefined) {
+      const scope = { method: "*", pattern: `${base}/*` };
+      const inner = entering(table);
+      outer.push(this.#addLayer({ ...scope, kind: "plain", inner, reach: "group" }));
     }
 
-    // Without routes of its own, a child's middleware can only be meant for those that follow.
-    if (!hasRoutes) this.use(...root.middleware().map(move));
+    const hasRoutes = table.router.routes.length > 0;
+    const start = this.#table.layers.length;
+    const moved: Layer[] = [];
+    for (const layer of table.layers) {
+      moved.push(this.#addLayer({
+        ...layer,
+        // A child without routes stands for its prefix, as a path with a wildcard does.
+        kind: !hasRoutes && layer.kind === "plain" ? "path" : layer.kind,
+        pattern: join(base, layer.pattern),
+        inner: prefixed(layer.inner, base),
+        source: layer.source && moved[layer.source.order],
+      }));
+    }
+
+    for (const { method, pattern, value: { parts } } of table.router.routes) {
+      const full = join(base, pattern);
+      const listed = parts.listed.map((entry) => prefixed(scopes.get(entry)?.inner ?? entry, base));
+      this.#register(method, full, {
+        inherited: [...outer, ...parts.inherited.map(({ order }) => moved[order]!)],
+        position: parts.position === 0 ? start : moved[parts.position - 1]!.order + 1,
+        listed: withRestOf(full, listed),
+        handler: prefixed(parts.handler, base),
+      });
+    }
     return this as ReturnType<typeof this.route<Inner, Child>>;
   }
 
@@ -443,25 +433,67 @@ export class RouteGroup<
     return this.#add("*", `${prefix}/*`, [handler]);
   }
 
-  /** The middleware in force now, outermost first. */
-  protected chainOfMiddleware(): Middleware[] {
-    const outer = this.#parent?.chainOfMiddleware() ?? [];
-    return [...outer, ...this.#middleware];
+  /**
+   * The middleware of this group and its parents, outermost first.
+   *
+   * @internal
+   */
+  protected inheritedLayers(): Layer[] {
+    return [...this.#parent?.inheritedLayers() ?? [], ...this.#layers];
+  }
+
+  #addLayer(registration: Registration): Layer {
+    checkNotJoined(this.#table, "add a middleware");
+    const { layers } = this.#table;
+
+    // Middleware that leaves a group without a prefix stays behind that group's login.
+    const enclosing = registration.reach === "group" ? [] : this.inheritedLayers();
+    for (const source of enclosing.filter(({ reach }) => reach === "group")) {
+      const isTaken = layers.some((layer) =>
+        layer.source === source && layer.pattern === registration.pattern &&
+        layer.method === registration.method && layer.reach === registration.reach
+      );
+      if (!isTaken) addLayer(layers, { ...registration, inner: source.inner, source });
+    }
+    return addLayer(layers, registration);
   }
 
   #prefixed(middleware: readonly Middleware[]): Middleware[] {
     return middleware.map((entry) => prefixed(entry, this.#prefix));
   }
 
-  /** Limits middleware to a method and a pattern. */
-  #scoped(method: string, pattern: string, middleware: readonly Middleware[]): Middleware[] {
+  /** Adds middleware for a method and a pattern. */
+  #useAt(
+    kind: "path" | "route",
+    method: string,
+    pattern: string,
+    middleware: readonly Middleware[],
+  ): void {
     const patterns = [join(this.#prefix, pattern)];
     // In the group `/a`, a route "b" is `/ab`. A guard "b" is more likely meant for `/a/b`.
     if (this.#prefix !== "" && /^[\w:]/.test(pattern)) patterns.push(`${this.#prefix}/${pattern}`);
 
-    return patterns.flatMap((full) =>
-      this.#prefixed(middleware).map((entry) => onlyFor({ method, pattern: full }, entry))
-    );
+    const isAmbiguous = patterns.length > 1;
+
+    // A fallback must not take the requests of earlier routes.
+    const isFallback = (inner: Middleware) =>
+      kind === "route" ? !isGuard(inner) : isResponder(inner);
+    for (const full of patterns) {
+      for (const inner of this.#prefixed(middleware)) {
+        // Programs for Hono often give one function both `/a` and `/a/*`.
+        const isRepeated = kind === "path" &&
+          this.#layers.some((layer) =>
+            layer.kind === kind && layer.inner === inner &&
+            withAllBelow(layer.pattern) === withAllBelow(full)
+          );
+        if (isRepeated) continue;
+
+        const reach = isFallback(inner) ? "later" : "all";
+        this.#layers.push(
+          this.#addLayer({ kind, method, pattern: full, inner, reach, isAmbiguous }),
+        );
+      }
+    }
   }
 
   #add(method: string, pattern: string, handlers: readonly Registered[]): this {
@@ -471,9 +503,6 @@ export class RouteGroup<
       );
     }
     const full = join(this.#prefix, pattern);
-    const own = this.#prefixed(handlers.slice(0, -1).flat() as Middleware[])
-      .map((entry) => readsRest(entry) ? onlyFor({ method: "*", pattern: full }, entry) : entry);
-    const middleware = [...this.chainOfMiddleware(), ...own];
     const handler = handlers.at(-1) as RouteHandler;
     if (typeof handler !== "function") {
       throw new TypeError(`Cannot add the route ${method} "${pattern}": it has no handler`);
@@ -481,27 +510,22 @@ export class RouteGroup<
     if (handler.length >= 2 && !readsRest(handler)) {
       checkHandlerIsLast({ method, pattern: full }, handlers.flat() as Middleware[]);
       // As a route it would lose against more specific ones, which it may be meant to guard.
-      this.use(...this.#scoped(method, pattern, handlers.flat() as Middleware[]));
-      this.#registerPassing({ method, pattern: full }, this.chainOfMiddleware());
+      this.#useAt("route", method, pattern, handlers.flat() as Middleware[]);
       return this;
     }
 
-    this.#register(method, full, middleware, prefixed(handler, this.#prefix));
-    noteRoute(this.#table, { method, pattern: full }, handler);
+    this.#register(method, full, {
+      inherited: this.inheritedLayers(),
+      position: this.#table.layers.length,
+      listed: withRestOf(full, this.#prefixed(handlers.slice(0, -1).flat() as Middleware[])),
+      handler: prefixed(handler, this.#prefix),
+    });
     return this;
   }
 
-  #register(method: string, full: string, middleware: Middleware[], handler: RouteHandler): void {
+  #register(method: string, full: string, parts: RouteParts): void {
     checkNotJoined(this.#table, `add the route ${method} "${full}"`);
-    const last = readsRest(handler) ? withRestOfRoute(handler) : handler;
-    const chain = routeChain(full, middleware, last);
-    this.#table.router.add(method, full, { chain, middleware, handler });
-  }
-
-  #registerPassing(scope: Scope, middleware: Middleware[]): void {
-    checkNotJoined(this.#table, `add the route ${scope.method} "${scope.pattern}"`);
-    const matches = pathMatcher(scope.pattern);
-    this.#table.passing.push({ ...scope, matches, middleware });
+    this.#table.router.add(method, full, new Endpoint(this.#table.layers, full, parts));
   }
 }
 
@@ -511,42 +535,9 @@ function join(prefix: string, pattern: string): string {
   return pattern === "/" ? prefix : prefix + pattern;
 }
 
-function onlyFor(scope: Scope, inner: Middleware): Middleware {
-  const matcher = pathMatcher(scope.pattern);
-  const needsRest = readsRest(inner);
-  const hasParams = scope.pattern.includes(":");
-  const wrapper: Middleware = (context, next) => {
-    const match = includesMethod(scope, context.method) ? matcher(context.path) : undefined;
-    if (match === undefined) return next();
-    if (!needsRest) {
-      return hasParams ? withParams(context, match.params, inner, next) : inner(context, next);
-    }
-    const rest = restOfPath(context.path, match.route.pattern, match.params);
-    return withRest(context, rest, () => inner(context, next));
-  };
-  scopes.set(wrapper, { ...scope, inner });
-
-  const form = redirectForms.get(inner);
-  if (form) redirectForms.set(wrapper, onlyFor(scope, form));
-  return wrapper;
-}
-
-/** Runs a middleware with the parameters of its own pattern, which the layers below it do not see. */
-async function withParams(
-  context: Context,
-  params: Params,
-  middleware: Middleware,
-  next: Next,
-): Promise<Response | void> {
-  middlewareParams.set(context, params);
-  try {
-    return await middleware(context, () => {
-      middlewareParams.delete(context);
-      return next().finally(() => middlewareParams.set(context, params));
-    });
-  } finally {
-    middlewareParams.delete(context);
-  }
+/** Lets the middleware that a route lists see what the route's wildcard took. */
+function withRestOf(pattern: string, listed: readonly Middleware[]): Middleware[] {
+  return listed.map((entry) => readsRest(entry) ? onlyFor({ method: "*", pattern }, entry) : entry);
 }
 
 /** Makes errors from here on go to the error handler of a joined application. */
@@ -558,14 +549,6 @@ function entering(table: RouteTable): Middleware {
     // What the parent's middleware throws on the way out is not the child's to handle.
     entered.set(context, outer);
     return response;
-  };
-}
-
-/** Lets a handler that was mounted behind a wildcard see what that took. */
-function withRestOfRoute(handler: RouteHandler): RouteHandler {
-  return (context) => {
-    const { path, pattern, params } = context;
-    return withRest(context, restOfPath(path, pattern!, params), () => handler(context));
   };
 }
 

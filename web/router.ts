@@ -14,7 +14,7 @@ export type { Params, Route, RouteMatch } from "./routing/route_tree.ts";
  * Finds the value that was registered for a method and a path.
  *
  * A pattern's segments are literals, parameters (`:id`, with a constraint `:id{[0-9]+}`, optional
- * `:id?`, behind literal text `@:user` or `v:n{\d+}`, without a name `*`) or, at the end, a wildcard (`*path`, or `*`
+ * `:id?`, behind literal text `@:user` or `v:n`, without a name `*`) or, at the end, a wildcard (`*path`, or `*`
  * and `text*` under the name `"*"`) that takes the rest of the path, which may be empty. `/a/*` also
  * matches `/a` if nothing else does.
  *

@@ -118,7 +118,7 @@ const CASES: Record<keyof Context & string, Case> = {
   query: { run: (c) => [c.query("tag"), c.query("page", "1")], body: '["a","1"]' },
   redirect: { run: (c) => c.redirect("/new", 303), status: 303, header: ["location", "/new"] },
   req: { run: (c) => c.req.parseBody(), body: '{"a":"1"}' },
-  res: { run: assignAndRead((c) => c.res.status), body: "[200,201]" },
+  res: { run: assignAndRead((c) => c.hasRes && c.res.status), body: "[false,201]" },
   set: { run: setAndRead((c) => c.var.user), body: '"ada"' },
   setCookie: effect((c) => c.setCookie("theme", "light"), {
     header: ["set-cookie", "theme=light; Path=/; HttpOnly; SameSite=Lax"],

@@ -1,6 +1,8 @@
 /** Programs that the types of `web` must accept or refuse; see `library_types.ts`. Nothing here runs. */
 import { cors as honoCors } from "npm:hono@4.13.19/cors";
 import { etag as honoEtag } from "npm:hono@4.13.19/etag";
+import { zValidator } from "npm:@hono/zod-validator@0.9.4";
+import { z } from "npm:zod@4.6.7";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import * as web from "../../web/mod.ts";
 import { App, client, type Context, type Middleware, validate } from "../../web/mod.ts";
@@ -189,12 +191,19 @@ export async function routesKnowTheirOwnMiddleware(name: string | undefined): Pr
   if (response.ok) (await response.json()).name.trim();
 }
 
-export function middlewareOfHonoFits(): void {
-  const app = new App().use(honoEtag()).use("/api/*", honoCors(), web.logger());
-  app.group("/a").use(honoCors());
-  new App().use(honoCors(), honoEtag());
-  app.get("/:id", honoEtag(), (c) => typeOf(c.params).is<{ id: string }>());
-  app.get("/:id", honoCors(), honoEtag(), (c) => typeOf(c.param("id")).is<string>());
+export function middlewareOfHonoNeedsItsAdapter(): void {
+  const { fromHono } = web;
+  const app = new App().use(fromHono(honoEtag())).use("/api/*", fromHono(honoCors()), web.logger());
+  app.get("/:id", fromHono(honoEtag()), (c) => typeOf(c.params).is<{ id: string }>());
+  app.get("/", fromHono((c) => c.text("home")));
+
+  const validator = fromHono(zValidator("json", z.object({ name: z.string() })));
+  app.post("/", validator, (c) => typeOf(c.req.valid("json")).is<{ name: string }>());
+
+  // @ts-expect-error: it would skip its work when a handler throws
+  app.use(honoEtag());
+  // @ts-expect-error: the same in a route
+  app.get("/a", honoCors(), (c) => c.text("a"));
   // @ts-expect-error: another function is still not a middleware
   app.use((text: string) => Promise.resolve(text));
 }

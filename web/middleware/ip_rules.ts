@@ -1,14 +1,7 @@
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { IpRanges } from "../request/ip_ranges.ts";
 import type { Middleware } from "../context.ts";
-import {
-  HostConnection,
-  hostnameOf,
-  UNKNOWN_ADDRESS,
-  unknownAddressError,
-} from "../request/connection_of.ts";
-import { trackConnections } from "../request/running_requests.ts";
-import type { ConnectionInfo } from "../handler.ts";
+import { hostnameOf, UNKNOWN_ADDRESS, unknownAddressError } from "../request/connection_of.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
 
@@ -57,23 +50,14 @@ export function ipRules(options: IpRulesOptions): Middleware {
   }
   const allow = options.allow && new IpRanges("ipRules()", options.allow);
   const deny = new IpRanges("ipRules()", options.deny ?? []);
-  trackConnections();
 
   // A client on a Unix socket has no address, so it matches no allowed range.
   const admits = (address: string) => !deny.has(address) && (allow?.has(address) ?? true);
-  const admitsUnknown = (info: ConnectionInfo): boolean => {
-    // The peer is one of several whose requests wait in a wrapper.
-    const peers = info instanceof HostConnection ? info.possiblePeers().map(hostnameOf) : undefined;
-    if (peers === undefined || peers.includes(UNKNOWN_ADDRESS)) {
-      throw unknownAddressError("ipRules()");
-    }
-    return peers.every(admits);
-  };
 
   return withEffects<Middleware>({ statuses: [403] }, (c, next) => {
     const address = hostnameOf(c.info.remoteAddr);
-    const isAdmitted = address === UNKNOWN_ADDRESS ? admitsUnknown(c.info) : admits(address);
-    if (!isAdmitted) throw new HttpError(403);
+    if (address === UNKNOWN_ADDRESS) throw unknownAddressError("ipRules()");
+    if (!admits(address)) throw new HttpError(403);
     return next();
   });
 }

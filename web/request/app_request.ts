@@ -39,7 +39,17 @@ export interface ParsedBody {
  * @category Application
  */
 // deno-lint-ignore no-explicit-any
-export interface AppRequest<PathParameters = any> extends Request {
+export interface AppRequest<PathParameters = any, Variables = any> extends Request {
+  /**
+   * The body as JSON. An integer from 2^53 on becomes a `bigint`. With `{ bigint: false }` it is
+   * rounded to a number, as by `JSON.parse()`.
+   */
+  // deno-lint-ignore no-explicit-any
+  json(options?: { bigint?: boolean }): Promise<any>;
+  /** The result of a Hono validator that {@linkcode fromHono} has adapted, such as that for `"json"`. */
+  valid<Target extends string, Data = Variables[`~valid ${Target}` & keyof Variables]>(
+    target: Target,
+  ): NoInfer<Data>;
   /** The request itself. Setting it replaces `c.req`. */
   raw: Request;
   /** The path without the query, decoded except for reserved characters such as `%2F`. */

@@ -68,10 +68,10 @@ export abstract class BodyReaders {
     return new Blob(await this[CONTENT](), { type });
   }
 
-  async json(): Promise<unknown> {
+  async json(options?: { bigint?: boolean }): Promise<unknown> {
     const text = await this.text();
     try {
-      return parseJson(text);
+      return options?.bigint === false ? JSON.parse(text) : parseJson(text);
     } catch (error) {
       throw invalidBody(error);
     }

@@ -92,3 +92,20 @@ export function queryFields(url: URL, isRead: (name: string) => boolean): [strin
   if (fields.some((field) => field.some(mayBeDamaged))) checkQueryText(url.search.slice(1), isRead);
   return fields;
 }
+
+/** Makes a record of a URL's query call {@linkcode checkQueryText} when a doubtful value is read. */
+export function guardQueryValues(record: Record<string, unknown>, url: URL): object {
+  for (const [name, text] of url.searchParams) {
+    if (!mayBeDamaged(text)) continue;
+
+    const { value } = Object.getOwnPropertyDescriptor(record, name)!;
+    if (value === undefined) continue;
+    Object.defineProperty(record, name, {
+      get() {
+        checkQueryText(url.search.slice(1), (sent) => sent === name);
+        return value;
+      },
+    });
+  }
+  return record;
+}

@@ -1,7 +1,7 @@
 /** The connection of a request, from whatever its host passes to a fetch handler. */
 import { isOwnHandler } from "../../_internal/net/request_stand_in.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
-import { linkedConnectionOf, servedConnectionOf, tracking } from "./request_link.ts";
+import { linkedConnectionOf, servedConnectionOf } from "./request_link.ts";
 
 /** The address of a client whose host does not tell it. It must not pass for a local one. */
 export const UNKNOWN_ADDRESS = "0.0.0.0";
@@ -64,8 +64,8 @@ export function hostnameOf(address: Deno.Addr): string {
 /** A connection that the host has not passed as such. */
 export class HostConnection implements ConnectionInfo {
   readonly #request: Request;
-  /** The connections that a wrapper may have dropped. There are several only if it is unclear which. */
-  readonly #sources: readonly ConnectionInfo[];
+  /** The connection that a wrapper has dropped, if it has passed on the very same request. */
+  readonly #source: ConnectionInfo | undefined;
   readonly #fallbackAddress: string;
   readonly env: Bindings | undefined;
   readonly executionCtx: ExecutionContext | undefined;
@@ -74,37 +74,32 @@ export class HostConnection implements ConnectionInfo {
     request: Request,
     env: Bindings | undefined,
     executionCtx: ExecutionContext | undefined,
-    sources: readonly ConnectionInfo[] = HostConnection.#sourcesOf(request, env),
+    source: ConnectionInfo | undefined = HostConnection.#sourceOf(request, env),
     fallbackAddress: string = UNKNOWN_ADDRESS,
   ) {
     this.#request = request;
-    this.#sources = sources;
+    this.#source = source;
     this.#fallbackAddress = fallbackAddress;
     this.env = env;
     this.executionCtx = executionCtx;
   }
 
-  static #sourcesOf(request: Request, env: Bindings | undefined): readonly ConnectionInfo[] {
+  static #sourceOf(request: Request, env: Bindings | undefined): ConnectionInfo | undefined {
     const served = servedConnectionOf(request);
-    if (served === undefined) return tracking.tracker?.sourcesOf(request) ?? [];
-
-    tracking.tracker?.noteArrival();
     // A request that is used again and again must not build a chain.
     const addsNothing = served instanceof HostConnection && served.env === env &&
       (served.#request === request || served.#fallbackAddress === UNKNOWN_ADDRESS);
-    return addsNothing ? served.#sources : [served];
+    return addsNothing ? served.#source : served;
   }
 
   /** Returns the same connection with an address of last resort. */
   withFallback(address: string): HostConnection {
-    return new HostConnection(this.#request, this.env, this.executionCtx, this.#sources, address);
+    return new HostConnection(this.#request, this.env, this.executionCtx, this.#source, address);
   }
 
   /** Returns the `closing` of a connection's server, even if a wrapper has dropped it. */
   static closingOf(info: ConnectionInfo | undefined): AbortSignal | undefined {
-    return info instanceof HostConnection
-      ? HostConnection.closingOf(info.#sources[0])
-      : info?.closing;
+    return info instanceof HostConnection ? HostConnection.closingOf(info.#source) : info?.closing;
   }
 
   /** The end of a request's exchange, also behind a wrapper that has passed on only the request. */
@@ -113,7 +108,7 @@ export class HostConnection implements ConnectionInfo {
   }
 
   waitUntil(work: Promise<unknown>): void {
-    this.#sources[0]?.waitUntil?.(work);
+    this.#source?.waitUntil?.(work);
   }
 
   get remoteAddr(): Deno.Addr {
@@ -124,21 +119,8 @@ export class HostConnection implements ConnectionInfo {
       : this.env?.requestIP?.(request)?.address;
     if (address) return addressOf(address);
 
-    const peers = this.possiblePeers();
-    const hostnames = new Set(peers.map(hostnameOf));
-    if (hostnames.size > 1) return addressOf(UNKNOWN_ADDRESS);
-    if (!hostnames.has(UNKNOWN_ADDRESS)) return peers[0]!;
-    return addressOf(this.#fallbackAddress);
-  }
-
-  /** Lists the addresses of which one is the peer's. An unknown one stands for anyone. */
-  possiblePeers(): Deno.Addr[] {
-    if (this.#sources.length === 0) return [addressOf(UNKNOWN_ADDRESS)];
-
-    return this.#sources.flatMap((source) => {
-      const { remoteAddr } = source;
-      const isUnknown = hostnameOf(remoteAddr) === UNKNOWN_ADDRESS;
-      return isUnknown && source instanceof HostConnection ? source.possiblePeers() : [remoteAddr];
-    });
+    const peer = this.#source?.remoteAddr;
+    const isKnown = peer !== undefined && hostnameOf(peer) !== UNKNOWN_ADDRESS;
+    return isKnown ? peer : addressOf(this.#fallbackAddress);
   }
 }

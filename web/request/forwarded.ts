@@ -1,13 +1,8 @@
 /** Requests behind a proxy, as if there were none. */
 import type { ConnectionInfo } from "../handler.ts";
 import { withUrl } from "../server/http1_request.ts";
-import {
-  HostConnection,
-  hostnameOf,
-  UNKNOWN_ADDRESS,
-  unknownAddressError,
-} from "./connection_of.ts";
-import type { Forwarded, TrustedProxies } from "./trusted_proxies.ts";
+import { hostnameOf, UNKNOWN_ADDRESS, unknownAddressError } from "./connection_of.ts";
+import type { TrustedProxies } from "./trusted_proxies.ts";
 
 /**
  * The request and its connection as a trusted proxy tells of them.
@@ -20,9 +15,12 @@ export function forwarded(
   info: ConnectionInfo,
 ): [Request, ConnectionInfo] {
   const field = (name: string) => request.headers.get(name);
-  const told = proxies.read(info.remoteAddr, field) ??
-    (info instanceof HostConnection ? readFromUnknown(proxies, field, info) : undefined);
-  if (told === undefined) return [request, info];
+  const told = proxies.read(info.remoteAddr, field);
+  if (told === undefined) {
+    if (hostnameOf(info.remoteAddr) === UNKNOWN_ADDRESS) checkNotForwarded(proxies, field);
+    return [request, info];
+  }
+
   const secure = told.protocol === undefined ? info.secure ?? false : told.protocol === "https";
   const own = {
     remoteAddr: { value: told.address ?? info.remoteAddr },
@@ -46,22 +44,8 @@ export function forwarded(
   ];
 }
 
-/** Believes an unknown peer only if all that it could be are trusted. */
-function readFromUnknown(
-  proxies: TrustedProxies,
-  field: (name: string) => string | null,
-  info: HostConnection,
-): Forwarded | undefined {
-  if (hostnameOf(info.remoteAddr) !== UNKNOWN_ADDRESS) return undefined;
-
-  const told = proxies.readUnchecked(field);
-  if ((told.address ?? told.protocol ?? told.host) === undefined) return undefined;
-
-  const peers = info.possiblePeers();
-  if (peers.every((peer) => proxies.trusts(peer))) return told;
-
-  const mayBeProxy = (peer: Deno.Addr) =>
-    hostnameOf(peer) === UNKNOWN_ADDRESS || proxies.trusts(peer);
-  if (peers.some(mayBeProxy)) throw unknownAddressError("trustedProxies");
-  return undefined;
+/** An unknown peer may be a proxy or a stranger, so its headers can be neither believed nor ignored. */
+function checkNotForwarded(proxies: TrustedProxies, field: (name: string) => string | null): void {
+  const { address, protocol, host } = proxies.readUnchecked(field);
+  if ((address ?? protocol ?? host) !== undefined) throw unknownAddressError("trustedProxies");
 }

@@ -1,7 +1,7 @@
 /** Passing a request to other people's code, which needs one that the platform accepts. */
 import { forOthers, isOwnHandler } from "../../_internal/net/request_stand_in.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
-import { linkConnection, tracking } from "./request_link.ts";
+import { linkConnection } from "./request_link.ts";
 
 /** Calls a handler. One that is not ours gets the platform's request, and the host's own arguments. */
 export function callHandler(
@@ -14,10 +14,7 @@ export function callHandler(
   if (isOwnHandler(respond)) return respond(request, info);
 
   const given = linkConnection(forOthers(request), info);
-  const call = (): Response | Promise<Response> =>
-    info.env === undefined
-      ? respond.call(owner, given, info)
-      : Reflect.apply(respond, owner, [given, info.env, info.executionCtx]);
-  const { tracker } = tracking;
-  return tracker === undefined ? call() : tracker.run(handler, request, info, call);
+  return info.env === undefined
+    ? respond.call(owner, given, info)
+    : Reflect.apply(respond, owner, [given, info.env, info.executionCtx]);
 }

@@ -8,6 +8,7 @@ export const CONTEXT = Symbol("context");
 // The keys of the methods of `Context` that only this package calls.
 export const ACCEPT: unique symbol = Symbol("accept");
 export const DESCEND: unique symbol = Symbol("descend");
+export const DROP: unique symbol = Symbol("drop");
 export const WATCH: unique symbol = Symbol("watch");
 export const NOTE_ERROR: unique symbol = Symbol("noteError");
 export const CALL_WATCHER: unique symbol = Symbol("callWatcher");
@@ -39,21 +40,3 @@ export function linkedConnectionOf(request: Served): ConnectionInfo | undefined 
 export function servedConnectionOf(request: Served): ConnectionInfo | undefined {
   return request[CONTEXT]?.info ?? request[CONNECTION];
 }
-
-/** Finds connections that a wrapper has dropped. */
-export interface ConnectionTracker {
-  /** Runs a handler that is not ours as the one that has received a request. */
-  run(
-    wrapper: object,
-    request: Request,
-    info: ConnectionInfo,
-    respond: () => Response | Promise<Response>,
-  ): Response | Promise<Response>;
-  /** Notes that the running request has reached an application with its own connection. */
-  noteArrival(): void;
-  /** Lists the connections that a request may have come over. */
-  sourcesOf(request: Request): ConnectionInfo[];
-}
-
-/** Has a tracker only in a program that needs one; see `running_requests.ts`. */
-export const tracking: { tracker: ConnectionTracker | undefined } = { tracker: undefined };

@@ -7,7 +7,7 @@ import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts"
 import type { Context } from "../context.ts";
 import type { Params } from "../routing/route_tree.ts";
 import { parseBody } from "./parse_body.ts";
-import { queryFields } from "./charset.ts";
+import { guardQueryValues, queryFields } from "./charset.ts";
 import { FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers, mixerOf } from "./mix_in.ts";
 
@@ -15,6 +15,9 @@ type Linked = AppRequest & { [CONTEXT]: Context | undefined };
 
 /** The parameters of the running middleware's pattern, which the route's may name differently. */
 export const middlewareParams: WeakMap<Context, Params> = new WeakMap();
+
+/** The results of Hono's validators, by the part of the request that they have read. */
+export const validatedData: WeakMap<Context, Map<string, unknown>> = new WeakMap();
 
 export class RequestMembers {
   declare [CONTEXT]: Context;
@@ -49,15 +52,22 @@ export class RequestMembers {
   query(name?: string): unknown {
     if (name !== undefined) return this[CONTEXT].query(name);
     const first: Record<string, string> = Object.create(null);
-    for (const [key, value] of queryFields(this[CONTEXT].url, () => true)) first[key] ??= value;
-    return first;
+    const { url } = this[CONTEXT];
+    for (const [key, value] of url.searchParams) first[key] ??= value;
+    return guardQueryValues(first, url);
   }
 
   queries(name?: string): unknown {
     const all: Record<string, string[]> = Object.create(null);
-    const fields = queryFields(this[CONTEXT].url, (sent) => name === undefined || sent === name);
-    for (const [key, value] of fields) (all[key] ??= []).push(value);
-    return name === undefined ? all : all[name];
+    const { url } = this[CONTEXT];
+    for (const [key, value] of queryFields(url, (sent) => sent === name)) {
+      (all[key] ??= []).push(value);
+    }
+    return name === undefined ? guardQueryValues(all, url) : all[name];
+  }
+
+  valid(target: string): unknown {
+    return validatedData.get(this[CONTEXT])?.get(target);
   }
 
   header(this: Request, name?: string): unknown {

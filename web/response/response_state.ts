@@ -27,6 +27,19 @@ import type { HeaderMode, ResponseWatcher } from "./types.ts";
 /** Deno takes a stand-in wherever it takes a response, but sends its own faster. */
 const REPLACES_STAND_INS = /* @__PURE__ */ isDeno();
 
+const UNREADABLE: PropertyDescriptor = {
+  configurable: true,
+  get() {
+    throw new TypeError(
+      "Cannot read the status of c.res: there is no response yet, or next() has rejected; " +
+        "catch its error, or wrap a middleware for Hono in fromHono()",
+    );
+  },
+};
+
+/** Hides the 200 of a placeholder, which a log would take for a success. */
+const NO_STATUS = { status: UNREADABLE, ok: UNREADABLE };
+
 /**
  * Holds the current response and the headers that were set for it. It changes only copies, so that
  * one user's headers never reach a response that the program keeps.
@@ -63,7 +76,7 @@ export class ResponseState {
   /** Returns the response, or else a placeholder whose headers count as set. */
   current(): Response {
     this.#takeAssigned();
-    return this.#response ?? (this.#draft ??= new Response());
+    return this.#response ?? (this.#draft ??= Object.defineProperties(new Response(), NO_STATUS));
   }
 
   /** Replaces the response, or removes it. */
@@ -84,6 +97,11 @@ export class ResponseState {
     this.#assigned = response;
   }
 
+  /** Removes a response if it is the current one, and has not been handed over. */
+  drop(response: Response): void {
+    if (response === this.#response && !this.#isHandedOver) this.assign(undefined);
+  }
+
   #takeAssigned(): void {
     if (this.#assigned !== undefined) this.accept(this.#assigned);
   }
@@ -92,6 +110,8 @@ export class ResponseState {
   #takeDraft(): void {
     if (this.#draft === undefined) return;
     const fields = stagedOf(this.#draft);
+    // A handler may send the placeholder itself.
+    for (const name of Object.keys(NO_STATUS)) Reflect.deleteProperty(this.#draft, name);
     this.#draft = undefined;
     for (const { name, value } of fields) this.setHeader(name, value, "set");
   }

@@ -1,4 +1,4 @@
-import { ACCEPT, DESCEND, NOTE_ERROR } from "../request/request_link.ts";
+import { ACCEPT, DESCEND, DROP, NOTE_ERROR } from "../request/request_link.ts";
 import type { Context, Middleware, RouteHandler } from "../context.ts";
 
 /** A whole chain, composed once: middleware around middleware around a handler. */
@@ -29,7 +29,13 @@ function layer(middleware: Middleware, inner: Chain): Chain {
     const result = middleware(context, next);
     // A layer that returns the result of next() costs no promise of its own.
     if (result === below && below !== undefined) return below;
-    return result instanceof Promise ? settleLater(context, result) : settle(context, result);
+    if (!(result instanceof Promise)) return settle(context, result);
+
+    return result.then((response) => settle(context, response), (error) => {
+      // Outer middleware must not read the status of a response that will not be sent.
+      below?.then((response) => context[DROP](response), () => {});
+      throw error;
+    });
   };
 }
 
@@ -48,10 +54,6 @@ async function runInner(context: Context, inner: Chain): Promise<Response> {
 /** The result of a handler, which may have set `c.res` instead of returning it. */
 export function responseOf(context: Context, result: Response): Response {
   return result === undefined && context.hasRes ? context.res : checkResponse(result);
-}
-
-async function settleLater(context: Context, result: Promise<Response | void>): Promise<Response> {
-  return settle(context, await result);
 }
 
 /** The result of a layer: its own response, or the one below it. */

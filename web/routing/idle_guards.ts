@@ -1,226 +1,74 @@
-/** Finds middleware that is accepted, but does not run for the routes that it seems to guard. */
-import { type RouteTable, type Scope, scopes, type UsedMiddleware } from "./route_table.ts";
-import { isMisspelled, repeatsPrefix, spellsOut } from "./near_misses.ts";
-import { readsRest } from "./wildcard_path.ts";
+/** Finds guards that can never run before a handler. */
+import type { Middleware } from "../context.ts";
 import { effectsOf } from "../middleware/effects.ts";
-import type { Middleware, RouteHandler } from "../context.ts";
+import { type Layer, selectLayers, withAllBelow } from "./layers.ts";
+import type { RouteTable, Scope } from "./route_table.ts";
+import { readsRest } from "./wildcard_path.ts";
 
-type Route = RouteTable["router"]["routes"][number];
+const LOGIN_STATUSES = [401];
+const GUARD_STATUSES = [401, 403, 429];
 
-/** Parameters that `length` does not count: a rest parameter, or a default for the second. */
-const HIDDEN_PARAMETER = /^[\w\s$]*\(\s*(?:(?:[\w$]+\s*,\s*)?\.\.\.|[\w$]+\s*,\s*[\w$]+\s*=)/;
+/** Whether a middleware is one of ours that refuses clients, with one of some statuses. */
+export function isGuard(middleware: object, refusals: number[] = GUARD_STATUSES): boolean {
+  const { statuses = [], every = [], some = [] } = effectsOf(middleware) ?? {};
+  return statuses.some((status) => refusals.includes(status)) ||
+    [...every, ...some].some((part) => isGuard(part, refusals));
+}
 
-/** Notes a middleware that was added below a prefix. */
-export function noteUse(table: RouteTable, entry: Middleware, prefix: string): void {
-  const { method = "*", pattern = `${prefix}/*`, inner = entry } = scopes.get(entry) ?? {};
-  const routesBefore = pattern === `${prefix}/*` ? 0 : table.router.routes.length;
-  table.unchecked.push({ method, pattern, given: inner, entry, routesBefore });
+/** Whether a function is there to respond: it serves files, or does not declare `next`. */
+export function isResponder(given: Middleware): boolean {
+  return readsRest(given) || given.length < 2;
 }
 
 /** Throws if a route's list of functions, which ends with a middleware, has a handler before that. */
 export function checkHandlerIsLast(route: Scope, list: readonly Middleware[]): void {
   const endsWithGuard = isGuard(list.at(-1)!);
-  const isHandler = (given: Middleware) => readsRest(given) ? endsWithGuard : !takesNext(given);
+  const isHandler = (given: Middleware) => endsWithGuard ? isResponder(given) : given.length === 1;
   if (!list.slice(0, -1).some(isHandler)) return;
+
+  const name = nameOf(route);
   throw new TypeError(
-    `Cannot add the route ${
-      nameOf(route)
-    }: a middleware follows its handler; list the handler last`,
+    `Cannot add the route ${name}: a middleware follows its handler; list the handler last`,
   );
 }
 
-/** Notes a route, whose handler may have been meant as middleware. */
-export function noteRoute({ unchecked }: RouteTable, route: Scope, handler: RouteHandler): void {
-  if (route.pattern.includes("*")) unchecked.push({ ...route, given: handler });
-}
-
 /**
- * Judges what was noted since the last call that passed. Called once the routes are complete.
- * `base` is the prefix that `route()` puts before them.
+ * Checks the layers that were added since the last call that passed, once the routes are complete.
  *
- * @throws {TypeError} If a middleware misses its routes, and again at each call until it does not.
+ * @throws {TypeError} If one of our logins guards nothing, and again at each call until it does.
  */
-export function checkGuards(table: RouteTable, base = ""): void {
-  if (table.unchecked.length === 0) return;
-  refuseIdleGuards(table.unchecked, table, base);
-  table.unchecked.length = 0;
-}
+export function checkLogins(table: RouteTable): void {
+  if (table.checkedLayers === table.layers.length) return;
 
-function refuseIdleGuards(used: readonly UsedMiddleware[], table: RouteTable, base: string): void {
-  const { routes } = table.router;
-  // Static files are served without a route, so the middleware before them needs none.
-  const lastServing = used.findLastIndex(({ given, entry }) => entry && readsRest(given));
-
-  for (const [index, use] of used.entries()) {
-    const isPassingRoute = table.passing.some(({ pattern }) => pattern === use.pattern);
-    let problem: string | undefined;
-    if (use.entry === undefined) problem = takenForHandler(use, routes);
-    else {
-      if (!isPassingRoute) problem = missesRoutesBelow(use, routes);
-      if (index > lastServing) problem ??= neverRuns(use, routes, isPassingRoute);
-      if (!isPassingRoute) problem ??= hasWrongPattern(use, used, routes, base);
-      if (!isPassingRoute || isGuard(use.given)) problem ??= missesEarlierRoute(use, routes);
-      if (index > lastServing) problem ??= matchesNothing(use, used, table);
-    }
-
-    if (problem !== undefined) throw new TypeError(`Cannot use the App: ${problem}`);
+  for (const layer of table.layers.slice(table.checkedLayers)) {
+    if (layer.source !== undefined || layer.isAmbiguous) continue;
+    if (isGuard(layer.inner, LOGIN_STATUSES)) checkLogin(layer, table);
   }
+  table.checkedLayers = table.layers.length;
 }
 
-function takenForHandler(use: UsedMiddleware, routes: readonly Route[]): string | undefined {
-  if (!HIDDEN_PARAMETER.test(String(use.given))) return undefined;
+function checkLogin(login: Layer, { router: { routes }, layers }: RouteTable): void {
+  const scope = { method: login.method, pattern: withAllBelow(login.pattern) };
+  const responds = (layer: Layer) =>
+    !isGuard(layer.inner) && (layer.kind === "route" || isResponder(layer.inner)) &&
+    overlaps(scope, { method: layer.method, pattern: withAllBelow(layer.pattern) });
+  if (routes.length === 0 || layers.slice(login.order + 1).some(responds)) return;
 
-  // A fallback is usually registered after the routes that it overlaps, and a guard before them.
-  const position = routes.findIndex(({ pattern }) => pattern === use.pattern);
-  const missed = routes.slice(position + 1).find((route) => overlaps(use, route));
-  return missed &&
-    `the function for "${use.pattern}" does not declare (c, next), so it is a handler and ` +
-      `does not run for ${nameOf(missed)}. If it is middleware, register it with use().`;
-}
-
-function missesRoutesBelow(use: UsedMiddleware, routes: readonly Route[]): string | undefined {
-  if (use.pattern.includes("*")) return undefined;
-
-  const prefix = use.pattern.replace(/\/?$/, "/");
-  const below = routes.filter(({ pattern }) =>
-    pattern !== prefix && withoutNames(pattern).startsWith(withoutNames(prefix))
+  // A fallback for the whole site must not hide that a login comes after its own routes.
+  const matching = routes.filter((route) => overlaps(scope, route));
+  const specific = matching.filter(({ pattern }) => pattern !== "/*" || scope.pattern === "/*");
+  const judged = specific.length > 0 ? specific : matching;
+  const isCovered = judged.some(({ value: { parts } }) =>
+    selectLayers(layers, parts.inherited, parts.position).includes(login)
   );
-  const covers = (route: Route) => !route.pattern.includes("*") && runsFor(use, route);
-  if (below.length === 0 || below.some((route) => covers(route) || isRepeatedBelow(use, route))) {
-    return undefined;
-  }
+  if (isCovered) return;
 
-  return `the middleware for "${use.pattern}" does not run for ${nameOf(below[0]!)}. ` +
-    `Write "${prefix}*" to include the paths below, or list the middleware in its one route.`;
-}
-
-/** Whether a route has the same middleware under a longer pattern, as `/a/*` is for `/a`. */
-function isRepeatedBelow(use: UsedMiddleware, route: Route): boolean {
-  const prefix = use.pattern.replace(/\/?$/, "/");
-  return route.value.middleware.some((entry) => {
-    const scope = scopes.get(entry);
-    if (scope === undefined || scope.pattern === prefix) return false;
-    // The source is compared, since two calls such as `cors()` give two functions.
-    return scope.pattern.startsWith(prefix) && overlaps(scope, route) &&
-      String(scope.inner) === String(use.given);
-  });
-}
-
-function neverRuns(
-  use: UsedMiddleware,
-  routes: readonly Route[],
-  isPassingRoute: boolean,
-): string | undefined {
-  // The same function may also guard other paths, which says nothing about these.
-  const matching = routes.filter((route) => overlaps(use, route));
-  if (matching.length === 0 && routes.some((route) => isRepeatedBelow(use, route))) {
-    return undefined;
-  }
-
-  // A fallback for the whole site must not hide that a guard misses its own routes.
-  const specific = matching.filter(({ pattern }) => pattern !== "/*" || use.pattern === "/*");
-  const judged = [specific, matching].find((list) => list.length > 0) ?? routes;
-  if (routes.length === 0 || judged.some((route) => runsFor(use, route))) return undefined;
-
-  const earlier = specific[0] ?? matching[0];
-  const seemsLate = earlier !== undefined && use.given.length >= 2 && !isPassingRoute;
-  if (!seemsLate && !isGuard(use.given)) return undefined;
-
-  const reason = earlier ? `register it before ${nameOf(earlier)}` : "none matches its pattern";
-  return `the middleware for "${use.pattern}" runs for no route: ${reason}.`;
-}
-
-/** Finds a pattern that nearly names a route. A parameter or a fallback may hide that it misses. */
-function hasWrongPattern(
-  use: UsedMiddleware,
-  used: readonly UsedMiddleware[],
-  routes: readonly Route[],
-  base: string,
-): string | undefined {
-  const { pattern } = use;
-  if (routes.some((route) => spellsOut(pattern, route.pattern))) return undefined;
-
-  const alongside = used.filter((other) => other.pattern === pattern).map(({ given }) => given);
-  if (alongside.some(readsRest)) return undefined;
-
-  const open = routes.filter((route) => !hasSameCode(use, route));
-  const repeated = open.find((route) => repeatsPrefix(base + pattern, base + route.pattern));
-  const misspelled = alongside.every(takesNext)
-    ? open.find((route) => isMisspelled(pattern, route.pattern))
-    : undefined;
-  const missed = repeated ?? misspelled;
-  return missed &&
-    `the middleware for "${pattern}" does not run for ${nameOf(missed)}. ` +
-      (repeated ? "Leave the prefix out" : "Correct its spelling") +
-      ", or use all() if it is right.";
-}
-
-/**
- * A program's own guard looks like middleware that responds where no route does, such as another
- * library's file server. So that kind has to be registered as a route.
- */
-function matchesNothing(
-  use: UsedMiddleware,
-  used: readonly UsedMiddleware[],
-  { router: { routes }, passing }: RouteTable,
-): string | undefined {
-  if (routes.length === 0 || !takesNext(use.given)) return undefined;
-
-  // In the group `/a`, the pattern "b" is registered both as `/ab` and as `/a/b`.
-  const letters = use.pattern.replaceAll("/", "");
-  const readings = used.filter(({ pattern }) => pattern.replaceAll("/", "") === letters);
-  const targets = [...routes, ...passing, ...used.filter(({ given }) => !takesNext(given))];
-  if (readings.some((reading) => targets.some((scope) => overlaps(reading, scope)))) {
-    return undefined;
-  }
-  if (routes.some((route) => isRepeatedBelow(use, route))) return undefined;
-
-  return `the middleware for "${use.pattern}" runs for no route. Correct its pattern, or register ` +
-    "it with all() if it responds by itself.";
-}
-
-function missesEarlierRoute(use: UsedMiddleware, routes: readonly Route[]): string | undefined {
-  if (!takesNext(use.given) || readsRest(use.given)) return undefined;
-
-  const earlier = routes.slice(0, use.routesBefore);
-  const missed = earlier.find((route) =>
-    spellsOut(use.pattern, route.pattern) && overlaps(use, route) && !hasSameCode(use, route)
+  const remedy = judged[0] === undefined
+    ? "Correct its pattern, or register the middleware that responds there with all()"
+    : `Register it before ${nameOf(judged[0])}, or give it a path`;
+  throw new TypeError(
+    `Cannot use the App: the middleware for "${login.pattern}" runs for no route. ${remedy}.`,
   );
-  return missed &&
-    `the middleware for "${use.pattern}" must come before ${nameOf(missed)}. ` +
-      "Use except() to leave a route open.";
-}
-
-/** Whether a function can call `next()`. One that cannot always responds by itself. */
-function takesNext(given: Middleware): boolean {
-  const source = String(given);
-  return given.length >= 2 || HIDDEN_PARAMETER.test(source) || source.includes("arguments");
-}
-
-/** Whether a route has the middleware, or another result of the function that made it. */
-function hasSameCode({ given }: UsedMiddleware, route: Route): boolean {
-  return middlewareOf(route).map(String).includes(String(given));
-}
-
-/** Whether a middleware is one of ours that refuses clients. */
-function isGuard(middleware: object): boolean {
-  const { statuses = [], every = [], some = [] } = effectsOf(middleware) ?? {};
-  return statuses.some((status) => status === 401 || status === 403 || status === 429) ||
-    [...every, ...some].some(isGuard);
-}
-
-/** Whether the function runs for some requests of a route, under this pattern or another. */
-function runsFor({ given }: UsedMiddleware, route: Route): boolean {
-  return middlewareOf(route).includes(given);
-}
-
-/** The functions that run for some requests of a route. */
-function middlewareOf(route: Route): Middleware[] {
-  return route.value.middleware.flatMap((entry) => {
-    const scope = scopes.get(entry);
-    if (scope === undefined) return entry;
-    return overlaps(scope, route) ? scope.inner : [];
-  });
 }
 
 /** Whether a request may match both. A segment with a parameter is taken to match any other. */
@@ -236,10 +84,6 @@ function overlaps(first: Scope, second: Scope): boolean {
     if (pair[0] !== pair[1] && !pair.some((segment) => segment!.includes(":"))) return false;
   }
   return true;
-}
-
-function withoutNames(pattern: string): string {
-  return pattern.replace(/:\w+/g, ":");
 }
 
 function nameOf({ method, pattern }: Scope): string {

@@ -1,9 +1,9 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App, bearerAuth, cors, every, except, serve, staticFiles } from "../mod.ts";
 
-const newAuth = () => bearerAuth({ token: "secret" });
-const auth = newAuth();
+const auth = bearerAuth({ token: "secret" });
 const custom = (c, next) => auth(c, next);
 const ok = (c) => c.text("in");
 const child = () => new App().get("/", ok).get("/x", ok);
@@ -14,80 +14,74 @@ async function firstRequest(define) {
   return await app.request("/");
 }
 
-Deno.test("an application refuses a guard that misses its routes", async () => {
+Deno.test("an application refuses a guard that can never run", async () => {
   const cases = [
-    [(app) => app.use("/admin", auth).route("/admin", child()), 'Write "/admin/*"'],
-    [(app) => app.use("/admin", auth).mount("/admin", child()), 'Write "/admin/*"'],
-    [(app) => app.use("/a/*", cors()).use("/a", auth).get("/a/x", ok), 'Write "/a/*"'],
-    [(app) => app.use("/t/:id", custom).get("/t/:team/x", ok), 'Write "/t/:id/*"'],
-    [(app) => app.use("/", auth).get("/x", ok), 'Write "/*"'],
-    [(app) => app.all("/a/*", (...all) => auth(...all)).get("/a/x", ok), "with use()"],
-    [(app) => app.all("/a/*", (c, next = ok) => auth(c, next)).get("/a/x", ok), "with use()"],
-    [(app) => app.get("/a/x", ok).use("/a/*", custom), "before GET /a/x"],
-    [(app) => app.get("/a/x", ok).use("/a/*", auth).get("/b", auth, ok), "before GET /a/x"],
     [(app) => app.get("/x", ok).use(every(auth)), "before GET /x"],
     [(app) => app.get("/a/x", ok).group("/a").use(auth), "before GET /a/x"],
-    [(app) => app.route("/a", child().use(auth)), "before GET /"],
-    [(app) => app.use("/admn/*", auth).get("/admin/x", ok), "none matches"],
-    [(app) => app.get("/a/x", ok).use("/a/*", auth).get("/*", ok), "before GET /a/x"],
+    [(app) => app.route("/a", child().use(auth)), "before GET /a"],
+    [(app) => app.route("/a", child().use(auth)).get("/*", ok), "before GET /a"],
+    [(app) => app.use("/admn/*", auth, custom).get("/admin/x", ok), "Correct its pattern"],
+    [(app) => app.group("/a").use("/a/*", auth).get("/x", ok), "Correct its pattern"],
     [(app) => app.get("/a/x", ok, auth), "list the handler last"],
     [(app) => app.get("/a/x", cors(), [ok], custom).get("/*", ok), "list the handler last"],
     [(app) => app.get("/a/*", staticFiles({ root: "." }), auth), "list the handler last"],
-    [(app) => app.get("/a/x", ok).use("/a/*", auth).get("/a/y", ok), "before GET /a/x"],
-    [(app) => app.get("/a/x", ok).use("/a/*", custom).get("/a/*", ok), "except()"],
-    [(app) => app.get("/a/x", ok).all("/a/*", auth).get("/a/y", ok), "before GET /a/x"],
-    [(app) => app.use("/admn/*", auth).get("/admin/x", ok).get("/*", ok), "spelling"],
-    [(app) => app.use("/user/*", custom).get("/users/:id", ok).get("/:page", ok), "spelling"],
-    [(app) => app.group("/a").use("/a/*", custom).get("/x", ok), "Leave the prefix"],
-    [(app) => app.group("/v/a").use("/a/*", ok).get("/x", ok), "Leave the prefix"],
-    [(app) => app.route("/a", new App().use("/a/*", custom).get("/x", ok)), "Leave the prefix"],
-    [(app) => app.use("/private/*", custom).get("/admin/x", ok), "Correct its pattern"],
-    [(app) => app.use("/admin/*", custom).get("/api/admin/x", ok), "Correct its pattern"],
-    [(app) => app.use("/api-v1/*", custom).get("/api-v2/x", ok), "with all()"],
-    [(app) => app.route("/a", new App().use("/b/*", custom).get("/x", ok)), "with all()"],
-    ...["admn", "admiin", "admim", "amdin", "Admin"].map((typo) => [
-      (app) => app.use(`/${typo}/*`, custom).get("/admin/x", ok),
-      "GET /admin/x. Correct its spelling",
-    ]),
   ];
   for (const [define, advice] of cases) {
     await assertRejects(() => firstRequest(define), TypeError, advice, String(define));
   }
 });
 
-Deno.test("middleware that is in its place is accepted", async () => {
+Deno.test("middleware covers its path, and a group's covers its prefix", async () => {
+  const pass = (_c, next) => next();
+  const serveAll = (c, _next) => c.text("in");
+  const part = () => new App().use(auth).get("/people", ok);
   const cases = [
-    (app) => app.use("/admin/*", auth).route("/admin", child()),
-    (app) => app.use("/a", cors()).use("/a/*", cors()).route("/a", child()),
-    (app) => app.use("/metrics", auth).get("/metrics", ok).get("/*", ok),
-    (app) => app.use("/a", newAuth()).use("/a/*", newAuth()).get("/a/x", ok),
-    (app) => app.use("/a", newAuth()).use("/a/:id", newAuth()).get("/a", ok).get("/a/:id", ok),
-    (app) => app.use("/a/*", auth).get("/*", ok),
-    (app) => app.use("/a/*", except("/a/login", auth)).get("/a/login", ok).get("/a/*", ok),
-    (app) => app.group("/a").get("/login", ok).use(auth).get("/x", ok),
-    (app) => app.get("/:page", ok).use("/a/*", auth).get("/a/x", ok),
-    (app) => app.get("/a/x", newAuth(), ok).use("/a/*", auth).get("/a/y", ok),
-    (app) => app.get("/a", (...all) => auth(...all), custom).get("/a", ok),
-    (app) => app.all("/assets/*", custom).get("/admin/x", ok),
-    (app) => app.use("/assets/*", custom).get("/assets/*", custom).get("/admin/x", ok),
-    (app) => app.use("/old/*", custom).mount("/old", ok).get("/x", ok),
-    (app) => app.use("/old/*", custom).use("/old/a", ok).get("/x", ok),
-    (app) => app.use("/uploads/*", custom).post("/upload", ok).get("/*", ok),
-    (app) => app.use("/files/*", custom).get("/tiles/:id", ok).get("/*", ok),
-    (app) => app.use("/app/*", custom).get("/api/x", ok).get("/*", ok),
-    (app) => app.use("/api-v1/*", custom).get("/api-v2/x", ok).get("/*", ok),
-    (app) => app.use("/user/*", (c) => c.redirect("/users")).get("/users", ok),
-    (app) => app.use("/user/*", custom, staticFiles({ root: "." })).get("/users", ok),
-    (app) => app.all("/user/*", custom).get("/users", ok),
-    (app) => app.group("/a").use("/a/*", custom).get("/a/x", ok).get("/x", ok),
-    (app) => app.get("/login", ok).use(auth).get("/x", ok),
-    (app) => app.post("/users", auth).post("/users", ok).get("/users/:id", ok),
-    (app) => app.get("/x", ok).use(ok),
-    (app) => app.get("/x", ok).all("/*", (...all) => ok(...all)),
-    (app) => app.route("/a", new App().use(auth)).get("/a/x", ok),
-    (app) => app.group("/admin").use("x", auth).get("/x", ok),
+    [(app) => app.use("/a", auth).route("/a", child()), 401],
+    [(app) => app.use("/a", auth).mount("/a", child()), 401],
+    [(app) => app.use("/", auth).get("/a/x", ok), 401],
+    [(app) => app.use("/:id", custom).get("/:team/x", ok), 401],
+    [(app) => app.get("/a/x", ok).use("/a/*", custom), 401],
+    [(app) => app.use("/*", pass).get("/a/x", ok).use("/a/*", auth).get("/a/y", ok), 401],
+    [(app) => app.get("/a/x", ok).all("/a/*", auth), 401],
+    [(app) => app.get("/a/x", ok).route("/a", new App().use("/x", auth)), 401],
+    [(app) => app.route("/a", part()).route("/a", child()), 401],
+    [(app) => app.route("/a", part()).route("/a/x", child()), 401],
+    [(app) => app.route("/", part()).get("/a/x", ok), 401],
+    [(app) => app.route("/a", part()).mount("/a/x", ok), 401],
+    [(app) => app.group("/a", (group) => group.use(auth)).get("/a/x", ok), 401],
+    [(app) => app.group("/a").use(auth) && app.group("/a").get("/x", ok), 401],
+    [(app) => app.group("/a").use(auth) && app.group("/a/x").get("/", ok), 401],
+    [(app) => app.group().use(custom).use("/a", serveAll), 401],
+    [(app) => app.get("/*", ok).group().use(custom).use("/a", serveAll), 401],
+    [(app) => app.get("/", ok).use("/a", auth).all("/a/*", serveAll), 401],
+    [(app) => app.get("/", ok).use("/a", auth, staticFiles({ root: "." })), 401],
+    [(app) => app.get("/a/x", ok).use("/a", except("/a/x", auth)).get("/a/y", ok), 200],
+    [(app) => app.get("/a/x", ok).use(auth).get("/a/y", ok), 200],
+    [(app) => app.get("/a/x", ok).use("/*", (c) => c.text("Gone", 410)), 200],
+    [(app) => app.get("/a/x", ok).get("/*", custom), 200],
+    [(app) => app.use("/a/x/y", custom).use("/a/xy", custom).get("/a/x", ok), 200],
+    [(app) => app.get("/", ok).use("/a", cors()).use(serveAll), 200],
   ];
-  for (const define of cases) await firstRequest(define);
+  for (const [define, status] of cases) {
+    const app = new App();
+    define(app);
+    assertEquals((await app.request("/a/x")).status, status, String(define));
+  }
+});
+
+Deno.test("middleware runs once, in the order of registration, also if it follows a request", async () => {
+  const mark = (name) => (c, next) => {
+    c.header("x-order", name, "append");
+    return next();
+  };
+  const first = mark("first");
+  const app = new App().use("/a", first).use("/a/*", first)
+    .route("/a", new App().use(mark("part")).get("/x", mark("listed"), ok));
+  const readOrder = async () => (await app.request("/a/x")).headers.get("x-order");
+
+  assertEquals(await readOrder(), "first, part, listed");
+  app.use("/a", mark("late"));
+  assertEquals(await readOrder(), "first, part, late, listed");
 });
 
 Deno.test("a group's guard without a leading slash covers both readings", async () => {
@@ -107,19 +101,19 @@ Deno.test("`use()` refuses a middleware for an application that `route()` has jo
   }
 });
 
-const leaky = () => new App().use("/admin", auth).get("/admin/users", ok);
+const leaky = () => new App().use("/admn", auth).get("/admin/users", ok);
 
 Deno.test("an application with such a guard refuses every request, not only the first", async () => {
   const app = leaky();
   for (let count = 0; count < 2; count++) {
-    await assertRejects(() => app.request("/admin/users"), TypeError, 'Write "/admin/*"');
+    await assertRejects(() => app.request("/admin/users"), TypeError, "runs for no route");
   }
 });
 
 Deno.test("`serve()` refuses such an application before it listens, also a mounted one", () => {
   const mounting = () => new App().mount("/a", leaky());
   for (const handler of [leaky(), leaky().fetch, mounting(), new App().route("/b", mounting())]) {
-    assertThrows(() => serve({ port: 0 }, handler), TypeError, 'Write "/admin/*"');
+    assertThrows(() => serve({ port: 0 }, handler), TypeError, "runs for no route");
   }
 });
 
@@ -136,4 +130,10 @@ Deno.test("a group without a prefix guards its own routes only", async () => {
     }
     assertEquals(statuses, [401, 401, 401, 200, 200, 200, 404]);
   }
+});
+
+ifAllowed.test("`staticFiles()` for one path does not serve its root below that path", async () => {
+  const app = new App().use("/README.md", staticFiles({ root: "." }));
+  assertEquals((await app.request("/README.md", { method: "HEAD" })).status, 200);
+  assertEquals((await app.request("/README.md/LICENSE", { method: "HEAD" })).status, 404);
 });

@@ -9,8 +9,7 @@
  * ```
  *
  * A literal is percent-decoded once, as paths are, so `/caf%C3%A9` and `/café` are one pattern and
- * `/%3Aid` is a literal colon. A parameter may stand behind literal text, as in `/@:user`. After a
- * letter or a digit it needs an expression, since `/jobs:purge` is as likely meant as text. A
+ * `/%3Aid` is a literal colon. A parameter may stand behind literal text, as in `/@:user`. A
  * parameter that is a whole segment may also have `-`, `$`, digits and letters of any script anywhere in
  * its name. A `*` before the last segment is a parameter without a name.
  */
@@ -133,14 +132,6 @@ function parseParam(pattern: string, segment: string): {
     }
   }
   checkName(pattern, rest, PARAM_NAME);
-  if (constraint === undefined && /[\p{L}\p{N}]$/u.test(prefix)) {
-    const before = segment.slice(0, colon);
-    throw invalid(
-      pattern,
-      `the colon in "${segment}" could be text or a parameter; ` +
-        `write "${before}%3A${rest}" for text, or "${before}:${rest}{[^/]+}" for a parameter`,
-    );
-  }
   return { segment: { kind: "param", name: rest, constraint, prefix }, optional };
 }
 
@@ -285,8 +276,6 @@ export function shapeOf(form: readonly PatternSegment[]): string {
     if (segment.kind === "static") return encodeURIComponent(segment.text);
     const prefix = encodeURIComponent(segment.prefix);
     if (segment.kind === "wildcard") return `${prefix}{*}`;
-    // Behind a word it may be the name of a method, as in `/users:list`: each is a route of its own.
-    const name = /[A-Za-z0-9]$/.test(segment.prefix) ? segment.name : "";
-    return `${prefix}:${name}${segment.constraint === undefined ? "" : `{${segment.constraint}}`}`;
+    return `${prefix}:${segment.constraint === undefined ? "" : `{${segment.constraint}}`}`;
   }).join("/");
 }

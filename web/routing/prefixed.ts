@@ -25,3 +25,11 @@ export function prefixed<Given>(middleware: Given, prefix: string): Given {
   const make = (middleware as { "~prefixed"?(prefix: string): Given } | undefined)?.["~prefixed"];
   return make && prefix ? make(prefix) : middleware;
 }
+
+/** Makes the form of a middleware that knows the pattern which it was registered for. */
+export const patternForms: WeakMap<object, (pattern: string) => Middleware> = new WeakMap();
+
+/** Returns a middleware's form for a pattern, which for most is the middleware itself. */
+export function atPattern(middleware: Middleware, pattern: string): Middleware {
+  return patternForms.get(middleware)?.(pattern) ?? middleware;
+}

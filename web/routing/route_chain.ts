@@ -4,7 +4,7 @@ import { scopes } from "./route_table.ts";
 import type { Middleware, RouteHandler } from "../context.ts";
 
 /** A segment that stands for itself, in its only spelling. */
-const LITERAL = /^[\w.~-]+$/;
+const LITERAL = /^[\w.~-]*$/;
 /** A parameter that takes exactly one segment. */
 const PARAMETER = /^:\w+$/;
 const ENCODED_SLASH = /%(?:2f|5c)/i;

@@ -1,41 +1,18 @@
 /** The routes of an application, as its groups register them and it finds them. */
-import type { Chain } from "./compose.ts";
+import type { Endpoint } from "./endpoint.ts";
+import type { Layer } from "./layers.ts";
 import { normalizePath } from "./path.ts";
 import { withUrl } from "../server/http1_request.ts";
 import { compilerFor } from "./compiled_matcher.ts";
-import type { Context, Middleware, RouteHandler } from "../context.ts";
+import type { Context, Middleware } from "../context.ts";
 import { RouteSet } from "./route_set.ts";
 import type { RouteMatch } from "./route_tree.ts";
-
-/** A route's value in the router. */
-export interface Endpoint {
-  readonly chain: Chain;
-  /** The middleware around an automatic response (OPTIONS, 405) for the route's path. */
-  readonly middleware: readonly Middleware[];
-  readonly handler: RouteHandler;
-}
 
 /** The requests that a middleware runs for. */
 export interface Scope {
   readonly pattern: string;
   /** `"*"` for all. */
   readonly method: string;
-}
-
-/** A route whose last function takes `next`. It is middleware, but may be all that answers for a path. */
-export interface PassingRoute extends Scope {
-  readonly matches: ReturnType<typeof pathMatcher>;
-  /** The middleware that was in force, with the route's own at the end. */
-  readonly middleware: readonly Middleware[];
-}
-
-/** A function that was registered as middleware, or that may have been meant as one. */
-export interface UsedMiddleware extends Scope {
-  readonly given: Middleware;
-  /** What stands for it in the routes that follow. A route's handler has none. */
-  readonly entry?: Middleware;
-  /** How many routes came before it, if its pattern names a part of its group. */
-  readonly routesBefore?: number;
 }
 
 /** Whether a scope includes a method; that of `GET` includes `HEAD`. */
@@ -50,11 +27,10 @@ export function includesMethod({ method }: Scope, asked: string): boolean {
  */
 export interface RouteTable {
   readonly router: RouteSet<Endpoint>;
-  /** The groups, for requests below them that match no route. */
-  readonly groups: { readonly prefix: string; readonly middleware: () => Middleware[] }[];
-  readonly passing: PassingRoute[];
-  /** The middleware that has not been compared with the routes yet. */
-  readonly unchecked: UsedMiddleware[];
+  /** All middleware but that which routes list, in the order of registration. */
+  readonly layers: Layer[];
+  /** The number of layers that have been compared with the routes. */
+  checkedLayers: number;
   /** The handlers that `mount()` was given. */
   readonly mounted: object[];
   onError?: (error: unknown, context: Context) => Response | Promise<Response>;

@@ -219,41 +219,13 @@ export interface RouteMethod<
       Result
     >,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
-  /** Adds a route behind two middlewares, of which either may be Hono's. */
-  <
-    Pattern extends string,
-    Result extends Response | Promise<Response>,
-    First extends EitherMiddleware<Variables>,
-    Second extends EitherMiddleware<Variables>,
-    Input = unknown,
-  >(
-    pattern: Pattern,
-    middleware1: First,
-    middleware2: Second,
-    handler: TypedHandler<
-      JoinedPathParams<Prefix, Pattern>,
-      VariablesBehind<Variables, [First, Second]>,
-      Input,
-      Result
-    >,
-  ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
-  /** Adds a route behind middleware that was written for Hono. */
+  /** Registers a handler behind any number of middlewares. */
   <Pattern extends string, Result extends Response | Promise<Response>, Input = unknown>(
     pattern: Pattern,
     ...handlers: [
-      EitherMiddleware<Variables> | readonly EitherMiddleware<Variables>[],
-      ...EitherMiddleware<Variables>[],
+      Middleware<Variables> | readonly Middleware<Variables>[],
+      ...Middleware<Variables>[],
       TypedHandler<JoinedPathParams<Prefix, Pattern>, Variables, Input, Result>,
     ]
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
 }
-
-/**
- * A middleware written for groundwork or for Hono. Hono's context has private members, so it is
- * recognized by one member of a method's parameter, which TypeScript compares in both directions.
- *
- * @category Routing
- */
-export type EitherMiddleware<Variables extends object> =
-  | Middleware<Variables>
-  | { run(context: { setRenderer: unknown }, next: () => Promise<void>): Promise<unknown> }["run"];

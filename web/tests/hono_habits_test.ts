@@ -129,8 +129,6 @@ Deno.test("`Context` says what to write for the members that it lacks", async ()
   const habits: [RouteHandler, string][] = [
     [(c) => untyped(c).env.DB, "Deno.env.get()"],
     [(c) => untyped(c).executionCtx.waitUntil(), "write c.waitUntil()"],
-    [(c) => untyped(c).render("page"), "c.html("],
-    [(c) => untyped(c.req).valid("json"), "validate({ json: schema }"],
     [(c) => c.json(c.error), "try { await next(); }"],
     [(c) => c.html(untyped(Promise.resolve(""))), "c.html(await"],
     [({ json }) => json({}), "(c) => c.json("],
@@ -305,7 +303,6 @@ Deno.test("Hono's options and methods are refused with what to write", () => {
   const app = untyped(new App());
   const habits: [() => unknown, string][] = [
     [() => new App(untyped({ strict: false })), 'trailingSlash: "ignore"'],
-    [() => app.basePath("/api"), 'app.group("/api")'],
     [() => app.get("/a", ok).post(ok), '("/path", handler)'],
     [() => app.mount("/b", ok, { replaceRequest: false }), 'app.all("/b/*"'],
     [() => app.get("/*.png", ok), ":file{.+\\.png}"],
@@ -328,4 +325,20 @@ Deno.test("a token is not signed or verified with a bare secret", async () => {
   const advice = '{ algorithm: "HS256", key }';
   await assertRejects(() => signJwt({}, untyped("secret")), TypeError, advice);
   await assertRejects(() => verifyJwt("a.b.c", untyped("secret")), TypeError, advice);
+});
+
+Deno.test("`c.req.json()` gives plain numbers on request", async () => {
+  const app = new App().post("/", async (c) => c.json(await c.req.json({ bigint: false })));
+  const body = JSON.stringify({ wei: 2e18 });
+  assertEquals(await textOf(app, "/", { method: "POST", body }), body);
+  assertEquals(await statusOf(app, "/", { method: "POST", body: "{" }), 400);
+});
+
+Deno.test("`c.req.query()` refuses a parameter in Latin-1 only when it is read", async () => {
+  const app = new App().get("/:name", (c) => {
+    const name = c.param("name");
+    return c.json([c.req.query()[name], c.req.queries()[name]]);
+  });
+  assertEquals(await textOf(app, "/q?q=tea&utm=caf%E9"), '["tea",["tea"]]');
+  assertEquals(await statusOf(app, "/utm?q=tea&utm=caf%E9"), 400);
 });

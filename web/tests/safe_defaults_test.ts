@@ -75,7 +75,8 @@ Deno.test("whatever needs the client's address responds with 500 if it is unknow
     const appOf = (more) =>
       new App({ ...options, ...more, logError: (error) => errors.push(error.message) })
         .use(middleware).get("/", ok);
-    const request = () => new Request("http://a/", { headers: { "x-forwarded-for": "192.0.2.1" } });
+    const request = () =>
+      new Request("http://a/", { headers: { host: "a", "x-forwarded-for": "192.0.2.1" } });
 
     assertEquals((await appOf().fetch(request())).status, 500, name);
     assertEquals(errors.map((message) => message.includes(name)), [true]);

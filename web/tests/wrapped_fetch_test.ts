@@ -2,7 +2,6 @@
 // Needs Deno: it also hosts the application on `Deno.serve()`.
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { sleep } from "../../_internal/time.ts";
 import { App, FixedWindow, ipRules, rateLimit, serve } from "../mod.ts";
 
 const DENIED = "203.0.113.7";
@@ -18,8 +17,8 @@ const HOSTS = {
 
 const WRAPPERS = {
   plain: (app) => (request) => app.fetch(request),
+  complete: (app) => (request, info) => app.fetch(new Request(request), info),
   copying: (app) => (request) => app.fetch(new Request(request)),
-  late: (app) => (request) => sleep(1).then(() => app.fetch(new Request(request))),
 };
 
 /** Returns the body, or else the status, that each client gets through a proxy on this machine. */
@@ -49,7 +48,7 @@ async function throughWrappers(pairs, options = {}) {
 }
 
 const KNOWN = [403, `https: ${OTHER}`];
-const RECOVERABLE = [["serve", "copying"], ["serve", "late"], ["deno", "plain"]];
+const RECOVERABLE = [["serve", "complete"], ["deno", "complete"]];
 
 ifAllowed.test("`trustedProxies` holds behind a wrapper around `app.fetch`", async () => {
   assertEquals(await throughWrappers(RECOVERABLE), RECOVERABLE.map(() => KNOWN));
@@ -60,7 +59,8 @@ ifAllowed.test("A wrapper that passes the same request on keeps its client under
 });
 
 ifAllowed.test("A denied client stays out behind a proxy whose own address is unknown", async () => {
-  assertEquals(await throughWrappers([["deno", "copying"]]), [500]);
+  const pairs = [["serve", "copying"], ["deno", "copying"], ["deno", "plain"]];
+  assertEquals(await throughWrappers(pairs), pairs.map(() => [500, 500]));
 });
 
 const LOCAL = { fallbackAddress: "127.0.0.1" };
@@ -82,7 +82,7 @@ ifAllowed.test("Behind a wrapper, each client has its own rate limit", async () 
 
 ifAllowed.test("An `App` behind a wrapper keeps denied clients out", async () => {
   const app = new App().use(ipRules({ deny: [DENIED] })).get("/", describeClient);
-  await using server = HOSTS.serve(WRAPPERS.copying(app), { trustedProxies: ["loopback"] });
+  await using server = HOSTS.serve(WRAPPERS.complete(app), { trustedProxies: ["loopback"] });
   assertEquals(await visit(server, [DENIED, OTHER]), KNOWN);
 });
 
@@ -98,4 +98,10 @@ Deno.test("A bare `app.fetch()` is not a local client", async () => {
 
 Deno.test("`fallbackAddress` makes a bare `app.fetch()` a local client", async () => {
   assertEquals(await unitTest(LOCAL), 200);
+});
+
+ifAllowed.test("Real clients whose address is unknown do not share one quota", async () => {
+  const app = new App({ logError() {} }).use(rateLimit(new FixedWindow(1, 3_600_000)));
+  await using server = HOSTS.deno(WRAPPERS.copying(app));
+  assertEquals(await visit(server, [OTHER]), [500]);
 });

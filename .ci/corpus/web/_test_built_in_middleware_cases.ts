@@ -105,9 +105,9 @@ export const cases = [
     ours: () => payFromShop(new App().use(cors({ origin: SHOP }), csrf())),
     result: "paid",
     difference: {
-      kind: "open",
+      kind: "protective",
       reason:
-        "The request gets 403, since `csrf()` checks every type of body. Name the origin in its `trustedOrigins` too.",
+        "The request gets 403, so that a site which `cors()` lets read cannot also change data with a visitor's cookies. Name the origin in `trustedOrigins` of `csrf()` too.",
       result: 403,
     },
   },
@@ -212,12 +212,6 @@ export const cases = [
     },
     ours: () => fetchThrice(new App().use(rateLimit(new SlidingLog(QUOTA)))),
     result: ["a", "a", 429],
-    difference: {
-      kind: "open",
-      reason:
-        "Each request gets 500, since the client's address is unknown. Call `app.request()`, or set `fallbackAddress`.",
-      result: [500, 500, 500],
-    },
   },
   {
     task: "Indent JSON on request",

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Middleware that was written for Hono, on an `App`. */
-import "npm:hono@4.13.19";
+import { Hono } from "npm:hono@4.13.19";
 import { httpInstrumentationMiddleware } from "npm:@hono/otel@1.4.1";
 import { prometheus } from "npm:@hono/prometheus@1.0.3";
 import { trpcServer } from "npm:@hono/trpc-server@0.4.2";
@@ -19,16 +19,26 @@ import { pinoLogger } from "npm:hono-pino@0.10.3";
 import { pino } from "npm:pino@10.4.0";
 import { Registry } from "npm:prom-client@15.1.3";
 import { z } from "npm:zod@4.6.7";
-import { fetchHeader, onBoth, postJson, reply, send } from "./_test_rig.ts";
+import { App, fromHono } from "../../../web/mod.ts";
+import { fetchHeader, postForm, postJson, reply, send } from "./_test_rig.ts";
+
+/** The peer and both programs of a case, which passes Hono's functions through `adapt`. */
+function withAdapter(program) {
+  return {
+    peer: "Hono",
+    theirs: () => program(new Hono(), (given) => given),
+    ours: () => program(new App(), fromHono),
+  };
+}
 
 function forbid() {
   throw new HTTPException(403);
 }
 
 /** Sends a request through `@hono/prometheus`, and returns the labels that it was counted under. */
-async function countRequest(app, path) {
+async function countRequest(app, adapt, path) {
   const registry = new Registry();
-  await send(app.use(prometheus({ registry }).registerMetrics).get("/admin", forbid), path);
+  await send(app.use(adapt(prometheus({ registry }).registerMetrics)).get("/admin", forbid), path);
   const { values } = await registry.getSingleMetric("http_requests_total").get();
   return values.map(({ labels }) => ({ route: String(labels.route), status: labels.status }));
 }
@@ -36,155 +46,158 @@ async function countRequest(app, path) {
 export const cases = [
   {
     task: "Use `hono/cors`",
-    ...onBoth((app) =>
-      fetchHeader(app.use(cors()).get("/", reply("a")), "access-control-allow-origin")
+    ...withAdapter((app, adapt) =>
+      fetchHeader(app.use(adapt(cors())).get("/", reply("a")), "access-control-allow-origin")
     ),
     result: { status: 200, "access-control-allow-origin": "*" },
   },
   {
     task: "Get the headers of `hono/secure-headers` when a handler throws",
-    ...onBoth((app) => fetchHeader(app.use(secureHeaders()).get("/", forbid), "x-frame-options")),
+    ...withAdapter((app, adapt) =>
+      fetchHeader(app.use(adapt(secureHeaders())).get("/", forbid), "x-frame-options")
+    ),
     result: { status: 403, "x-frame-options": "SAMEORIGIN" },
-    difference: {
-      kind: "open",
-      reason:
-        "The error's response lacks the headers, since `next()` rejects. Use our `secureHeaders()`.",
-      result: { status: 403, "x-frame-options": null },
-    },
   },
   {
     task: "Record the status in middleware when a handler throws",
-    ...onBoth(async (app) => {
+    ...withAdapter(async (app, adapt) => {
       const statuses = [];
-      app.use(async (c, next) => {
+      app.use(adapt(async (c, next) => {
         try {
           await next();
         } finally {
           statuses.push(c.res.status);
         }
-      });
+      }));
       await send(app.get("/", forbid));
       return statuses;
     }),
     result: [403],
-    difference: {
-      kind: "open",
-      reason:
-        "`c.res.status` reads 200, since the error has no response yet. Catch the error of `next()`, or use `logger()`.",
-      result: [200],
-    },
   },
   {
     task: "Look at `c.error` after `next()`",
-    ...onBoth((app) => {
-      app.use(async (c, next) => {
+    ...withAdapter((app, adapt) => {
+      app.use(adapt(async (c, next) => {
         await next();
         if (c.error) c.header("x-failed", "1");
-      });
+      }));
       return send(app.get("/", reply("home")));
     }),
     result: "home",
-    difference: {
-      kind: "open",
-      reason: "Reading `c.error` throws, so the request gets 500. Catch the error of `next()`.",
-      result: 500,
-    },
   },
   {
     task: "Read the matched route with `hono/route`",
-    ...onBoth((app) => send(app.get("/users/:id", (c) => c.text(routePath(c))), "/users/7")),
+    ...withAdapter((app, adapt) =>
+      send(app.get("/users/:id", adapt((c) => c.text(routePath(c)))), "/users/7")
+    ),
     result: "/users/:id",
-    difference: {
-      kind: "open",
-      reason: "The request gets 500. Read `c.pattern`.",
-      result: 500,
-    },
   },
   {
     task: "Log requests with `hono-pino`",
-    ...onBoth(async (app) => {
+    ...withAdapter(async (app, adapt) => {
       const logged = [];
       const log = pino({}, { write: (line) => logged.push(JSON.parse(line).res.status) });
-      const body = await send(app.use(pinoLogger({ pino: log })).get("/", reply("home")));
+      const body = await send(app.use(adapt(pinoLogger({ pino: log }))).get("/", reply("home")));
       return { body, logged };
     }),
     result: { body: "home", logged: [200] },
-    difference: {
-      kind: "open",
-      reason:
-        "Each request gets 500, and the package logs nothing. Call pino from the `log` option of `logger()`.",
-      result: { body: 500, logged: [] },
-    },
   },
   {
     task: "Trace requests with `@hono/otel`",
-    ...onBoth(async (app) => {
+    ...withAdapter(async (app, adapt) => {
       const exporter = new InMemorySpanExporter();
       const tracerProvider = new BasicTracerProvider({
         spanProcessors: [new SimpleSpanProcessor(exporter)],
       });
-      app.use(httpInstrumentationMiddleware({ tracerProvider })).get("/users/:id", reply("ada"));
+      app.use(adapt(httpInstrumentationMiddleware({ tracerProvider }))).get(
+        "/users/:id",
+        reply("ada"),
+      );
       const body = await send(app, "/users/7");
 
       await tracerProvider.forceFlush();
       return { body, spans: exporter.getFinishedSpans().map(({ name }) => name) };
     }),
     result: { body: "ada", spans: ["GET /users/:id"] },
-    difference: {
-      kind: "open",
-      reason: "Each request gets 500, and has no span. Use `trace()`.",
-      result: { body: 500, spans: [] },
-    },
   },
   {
     task: "Serve tRPC with `@hono/trpc-server`",
-    ...onBoth((app) => {
+    ...withAdapter((app, adapt) => {
       const trpc = initTRPC.create();
       const router = trpc.router({ hello: trpc.procedure.query(() => "hi") });
-      return send(app.all("/trpc/*", trpcServer({ router })), "/trpc/hello");
+      return send(app.all("/trpc/*", adapt(trpcServer({ router }))), "/trpc/hello");
     }),
     result: { result: { data: "hi" } },
-    difference: {
-      kind: "open",
-      reason: "Each request gets 500 unless you set the package's `endpoint` option.",
-      result: 500,
-    },
   },
   {
     task: "Validate with `@hono/zod-validator`",
-    ...onBoth((app) => {
+    ...withAdapter((app, adapt) => {
       app.post(
         "/",
-        zValidator("json", z.object({ name: z.string() })),
+        adapt(zValidator("json", z.object({ name: z.string() }))),
         (c) => c.json(c.req.valid("json")),
       );
       return send(app, "/", postJson({ name: "Ada" }));
     }),
     result: { name: "Ada" },
-    difference: {
-      kind: "open",
-      reason: "Each valid request gets 500. Use `validate()`.",
-      result: 500,
-    },
   },
   {
     task: "Count a thrown error with `@hono/prometheus`",
-    ...onBoth((app) => countRequest(app, "/admin")),
+    ...withAdapter((app, adapt) => countRequest(app, adapt, "/admin")),
     result: [{ route: "/admin", status: "403" }],
-    difference: {
-      kind: "open",
-      reason: "The error is counted as a 200. Use `httpMetrics()`.",
-      result: [{ route: "/admin", status: "200" }],
-    },
   },
   {
     task: "Count an unknown path with `@hono/prometheus`",
-    ...onBoth((app) => countRequest(app, "/nope")),
+    ...withAdapter((app, adapt) => countRequest(app, adapt, "/nope")),
     result: [{ route: "/*", status: "404" }],
-    difference: {
-      kind: "open",
-      reason: "The label `route` is `undefined`. Use `httpMetrics()`.",
-      result: [{ route: "undefined", status: "404" }],
-    },
+  },
+  {
+    task: "Log a thrown error with `hono-pino`",
+    ...withAdapter(async (app, adapt) => {
+      const logged = [];
+      const log = pino({}, { write: (line) => logged.push(JSON.parse(line)) });
+      await send(app.use(adapt(pinoLogger({ pino: log }))).get("/", forbid));
+      return logged.map(({ level, res }) => ({ level, status: res.status }));
+    }),
+    result: [{ level: 50, status: 403 }],
+  },
+  {
+    task: "Trace a thrown error with `@hono/otel`",
+    ...withAdapter(async (app, adapt) => {
+      const exporter = new InMemorySpanExporter();
+      const tracerProvider = new BasicTracerProvider({
+        spanProcessors: [new SimpleSpanProcessor(exporter)],
+      });
+      app.use(adapt(httpInstrumentationMiddleware({ tracerProvider }))).get("/users/:id", forbid);
+      await send(app, "/users/7");
+
+      await tracerProvider.forceFlush();
+      const [{ name, attributes }] = exporter.getFinishedSpans();
+      return { name, status: attributes["http.response.status_code"] };
+    }),
+    result: { name: "GET /users/:id", status: 403 },
+  },
+  {
+    task: "Fail in a mutation of `@hono/trpc-server`",
+    ...withAdapter((app, adapt) => {
+      const trpc = initTRPC.create();
+      const router = trpc.router({
+        save: trpc.procedure.mutation(() => "saved"),
+        fail: trpc.procedure.mutation(forbid),
+      });
+      app.use("/api/rpc/*", adapt(trpcServer({ router })));
+      return Promise.all(
+        ["save", "fail"].map((name) => send(app, `/api/rpc/${name}`, postJson({}))),
+      );
+    }),
+    result: [{ result: { data: "saved" } }, 500],
+  },
+  {
+    task: "Refuse a form with `@hono/zod-validator`, or throw behind it",
+    ...withAdapter((app, adapt) => {
+      app.post("/", adapt(zValidator("form", z.object({ name: z.string() }))), forbid);
+      return Promise.all(["age=7", "name=Ada"].map((form) => send(app, "/", postForm(form))));
+    }),
+    result: [400, 403],
   },
 ];

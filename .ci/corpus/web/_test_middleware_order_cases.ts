@@ -31,7 +31,7 @@ function logAfterHealthCheck(app, makeLogger) {
   app.get("/api/health", reply("fine"));
   app.use("/api/*", makeLogger((line) => lines.push(line)));
   app.get("/api/teas", reply("teas"));
-  return send(app, "/api/health").then((body) => ({ body, lines }));
+  return send(app, "/api/health").then((body) => ({ body, lines: lines.length }));
 }
 
 export const cases = [
@@ -106,11 +106,6 @@ export const cases = [
         "/admin/users",
       ),
     result: 401,
-    difference: {
-      kind: "open",
-      reason: "The `App` refuses to start, since `/admin` covers only that path. Write `/admin/*`.",
-      error: /does not run for GET \/admin\/users/,
-    },
   },
   {
     task: "Leave a route open with `except()`",
@@ -132,8 +127,8 @@ export const cases = [
     difference: {
       kind: "protective",
       reason:
-        "The `App` refuses to start, since a private route that was registered too early would be served without a login in the same way. Register the guard first, and open the route with `except()`.",
-      error: /must come before POST \/api\/login/,
+        "Middleware with a path also covers earlier routes, so a private route that was registered too early is not served without a login. Open the route with `except()`.",
+      result: { "/api/login": 401, "/api/orders": 401 },
     },
   },
   {
@@ -141,12 +136,12 @@ export const cases = [
     peer: "Hono",
     theirs: () => logAfterHealthCheck(new Hono(), honoLogger),
     ours: () => logAfterHealthCheck(new App(), (log) => logger({ log })),
-    result: { body: "fine", lines: [] },
+    result: { body: "fine", lines: 0 },
     difference: {
-      kind: "open",
+      kind: "harmless",
       reason:
-        "The `App` refuses to start. Register the logger first, and leave the route out with `except()`.",
-      error: /must come before GET \/api\/health/,
+        "Middleware with a path also covers earlier routes, so the check is logged. Leave it out with `except()`.",
+      result: { body: "fine", lines: 1 },
     },
   },
   {
@@ -168,12 +163,6 @@ export const cases = [
       return fetchHeader(app.get("/news/:slug", reply("news")), "location", "/blog/tea");
     }),
     result: { status: 301, location: "/news/tea" },
-    difference: {
-      kind: "open",
-      reason:
-        "The `App` refuses to start, since the pattern matches no route. Register the middleware with `all()`.",
-      error: /runs for no route/,
-    },
   },
   {
     task: "Keep a guard whose routes are switched off",
@@ -182,9 +171,9 @@ export const cases = [
     ),
     result: "home",
     difference: {
-      kind: "open",
+      kind: "protective",
       reason:
-        "The `App` refuses to start, since the pattern matches no route. Register the middleware only together with its routes.",
+        "The `App` refuses to start, since a login with a misspelt pattern looks the same, and would leave private routes open. Register the login together with its routes.",
       error: /runs for no route/,
     },
   },
@@ -194,12 +183,6 @@ export const cases = [
       send(new App().use("/api/*", cors()).get("/", reply("home")))
     ),
     result: "home",
-    difference: {
-      kind: "open",
-      reason:
-        "The `App` refuses to start, since the pattern matches no route. Register the middleware only together with its routes.",
-      error: /runs for no route/,
-    },
   },
   {
     task: "Limit one path, but not the paths below it",
@@ -210,9 +193,10 @@ export const cases = [
     }),
     result: { "/login": 429, "/login/help": "help" },
     difference: {
-      kind: "open",
-      reason: "The `App` refuses to start. List the middleware in its one route.",
-      error: /does not run for GET \/login\/help/,
+      kind: "protective",
+      reason:
+        "Middleware also covers the paths below its own, so that a login for `/admin` does not leave `/admin/users` open. List the middleware in its one route.",
+      result: { "/login": 429, "/login/help": 429 },
     },
   },
   {
@@ -223,12 +207,6 @@ export const cases = [
       return fetchHeader(app.get("/", reply("home")), ALLOW_ORIGIN, "/feeds/all", FROM_SHOP);
     }),
     result: { status: 200, [ALLOW_ORIGIN]: "*" },
-    difference: {
-      kind: "open",
-      reason:
-        "The `App` refuses to start, since the pattern matches no route. Serve those paths with `all()`.",
-      error: /runs for no route/,
-    },
   },
   {
     task: "Guard a part, and add a second part below its prefix",
@@ -238,12 +216,6 @@ export const cases = [
       return sendEach(app, ["/staff/people", "/staff/pay"]);
     }),
     result: { "/staff/people": 401, "/staff/pay": 401 },
-    difference: {
-      kind: "open",
-      reason:
-        'The second part is served without a login. Register the guard on the parent, with `use("/staff/*", login)`.',
-      result: { "/staff/people": 401, "/staff/pay": "salaries" },
-    },
   },
   {
     task: "Answer unknown paths in a last middleware",

@@ -28,12 +28,6 @@ export const cases = [
       send(app.get("/", (c) => c.text(c.req.query().q)), "/?q=tea&utm_term=caf%E9")
     ),
     result: "tea",
-    difference: {
-      kind: "open",
-      reason:
-        "`c.req.query()` responds with 400 if any parameter is not UTF-8. Read each by name, with `c.query(name)`.",
-      result: 400,
-    },
   },
   {
     task: "Read the headers",

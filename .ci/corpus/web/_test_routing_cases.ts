@@ -97,12 +97,15 @@ export const cases = [
   },
   {
     task: "Use a colon as text in a path",
-    ...onBoth((app) => send(app.get("/jobs:purge", reply("purged")), "/jobs:purge")),
-    result: "purged",
+    ...onBoth((app) =>
+      sendEach(app.get("/jobs:purge", reply("purged")), ["/jobs:purge", "/jobs:list"])
+    ),
+    result: { "/jobs:purge": "purged", "/jobs:list": 404 },
     difference: {
       kind: "open",
-      reason: "The pattern is refused. Write `/jobs%3Apurge`.",
-      error: /could be text or a parameter/,
+      reason:
+        "The colon begins a parameter, as in Express, so the route also takes `/jobs:list`. Write `/jobs%3Apurge`.",
+      result: { "/jobs:purge": "purged", "/jobs:list": "purged" },
     },
   },
   {
@@ -111,11 +114,6 @@ export const cases = [
     theirs: () => send(expressParams("/api/v:version/users"), "/api/v2/users"),
     ours: () => send(new App().get("/api/v:version/users", echoParams), "/api/v2/users"),
     result: { version: "2" },
-    difference: {
-      kind: "open",
-      reason: "The pattern is refused. Write `/api/v:version{[^/]+}`.",
-      error: /could be text or a parameter/,
-    },
   },
   {
     task: "Put two parameters in one segment",
