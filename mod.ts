@@ -37,7 +37,6 @@ export type {
   Context,
   ContextHost,
   CookieOptions,
-  EitherMiddleware,
   ErrorHandler,
   Flat,
   HeaderMode,

@@ -139,7 +139,6 @@ export type { EtcdLimits } from "../servers/etcd/mod.ts";
 export type { App, ErrorHandler } from "../web/app.ts";
 export type {
   ContextHost,
-  EitherMiddleware,
   Flat,
   Joinable,
   JoinedPathParams,

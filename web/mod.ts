@@ -76,7 +76,6 @@ export type {
 export { RouteGroup } from "./route_group.ts";
 export type {
   AllVariables,
-  EitherMiddleware,
   Joinable,
   JoinedPattern,
   JoinedRoutes,
@@ -226,6 +225,7 @@ export {
   type FormOptions,
   FormState,
   type FormStateOptions,
+  fromHono,
   type InputAttributes,
   ipRules,
   type IpRulesOptions,

@@ -18,6 +18,7 @@ export const MIDDLEWARE = {
   etag: (web) => web.etag(),
   every: (web) => web.every(web.requestId(), pass),
   except: (web) => web.except((c) => !c.req.header("origin"), web.secureHeaders()),
+  fromHono: (web) => web.fromHono(pass),
   httpMetrics: (web) => web.httpMetrics(new web.Metrics()),
   ipRules: (web) => web.ipRules({ allow: ["loopback"] }),
   jwtAuth: (web) => web.jwtAuth({ ...JWT, token: (c) => c.req.header("x-token") }),

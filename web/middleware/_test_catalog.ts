@@ -21,6 +21,7 @@ export const MIDDLEWARE = {
   cors: () => middleware.cors({ origin: "*" }),
   csrf: () => middleware.csrf(),
   etag: () => middleware.etag(),
+  fromHono: () => middleware.fromHono((_c, next) => next()),
   httpMetrics: () => telemetry.httpMetrics(new telemetry.Metrics()),
   ipRules: (isTight) => middleware.ipRules({ deny: [isTight ? "127.0.0.1" : "192.0.2.1"] }),
   jwtAuth: () => jwtAuth(JWT),

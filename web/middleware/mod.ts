@@ -20,6 +20,7 @@ export { compress, type CompressEncoding, type CompressOptions } from "./compres
 export { cors, type CorsOptions } from "./cors.ts";
 export { csrf, type CsrfOptions } from "./csrf.ts";
 export { etag, type EtagOptions } from "./etag.ts";
+export { fromHono } from "./from_hono.ts";
 export { ipRules, type IpRulesOptions } from "./ip_rules.ts";
 export {
   type JwtAlgorithm,

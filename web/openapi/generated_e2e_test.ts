@@ -275,9 +275,9 @@ Deno.test("the document declares what a random application does, and Redocly acc
     }
   }
 
-  refusals.applications.check(42.9);
-  refusals.routes.check(4.7);
-  refusals.requests.check(63.3);
+  refusals.applications.check(11.2);
+  refusals.routes.check(4.6);
+  refusals.requests.check(66.5);
   if (!IS_SHORT_FORM) return;
   assertEquals([200, 204, 400, 401, 403, 409, 415].filter((status) => !statuses.has(status)), []);
 });

@@ -31,7 +31,6 @@ import { ShutdownPromise } from "./shutdown_promise.ts";
 import { TakenStream } from "./taken_stream.ts";
 import { RunningHandlers } from "../request/running_handlers.ts";
 import { runStartCheck } from "../routing/start_check.ts";
-import { trackConnections } from "../request/running_requests.ts";
 import { TrustedProxies } from "../request/trusted_proxies.ts";
 import { reportCallback } from "../failures/callbacks.ts";
 
@@ -157,7 +156,6 @@ export class HttpHost implements ConnectionHost {
     this.trustedProxies = options.trustedProxies === undefined
       ? undefined
       : new TrustedProxies(options.trustedProxies, options.forwardedHeaders);
-    if (this.trustedProxies !== undefined) trackConnections();
     this.#log = options.log;
     this.#onError = options.onError;
     this.finished = this.#done.promise

@@ -3,7 +3,7 @@
 import express from "npm:express@5.3.0";
 import { Hono } from "npm:hono@4.13.19";
 import { serveStatic } from "npm:hono@4.13.19/deno";
-import { App, staticFiles } from "../../../web/mod.ts";
+import { App, fromHono, staticFiles } from "../../../web/mod.ts";
 import { fetchText, overHttp, reply, send } from "./_test_rig.ts";
 
 const FILES = {
@@ -82,14 +82,11 @@ export const cases = [
         "/pub/site.css",
       ),
     ours: () =>
-      send(new App().use("/pub/*", serveStatic({ root })).get("/", reply("home")), "/pub/site.css"),
+      send(
+        new App().use("/pub/*", fromHono(serveStatic({ root }))).get("/", reply("home")),
+        "/pub/site.css",
+      ),
     result: "p {}",
-    difference: {
-      kind: "open",
-      reason:
-        "The `App` refuses to start, since the pattern matches no route. Register the middleware with `all()`.",
-      error: /runs for no route/,
-    },
   },
   {
     task: "Serve `/favicon.ico` with Hono's `serveStatic()`",
@@ -101,16 +98,10 @@ export const cases = [
       ),
     ours: () =>
       send(
-        new App().use("/favicon.ico", serveStatic({ root })).get("/", reply("home")),
+        new App().use("/favicon.ico", fromHono(serveStatic({ root }))).get("/", reply("home")),
         "/favicon.ico",
       ),
     result: "icon",
-    difference: {
-      kind: "open",
-      reason:
-        "The `App` refuses to start, since the pattern matches no route. Register the middleware with `all()`.",
-      error: /runs for no route/,
-    },
   },
   {
     task: "Serve a single-page application",
