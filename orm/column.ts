@@ -99,6 +99,8 @@ export interface ColumnDefinition {
   readonly length?: number;
   /** The type in the database, where it is not the kind's own. */
   readonly databaseType?: string;
+  /** The name of its collation, if the model names one. */
+  readonly collation?: string;
   /** The conversion to a type of the program's. */
   readonly codec?: Codec;
   /** The validator of a JSON value, for `insertSchema()` and `updateSchema()`. */
@@ -307,8 +309,8 @@ export class ColumnBuilder<
   }
 
   /**
-   * Gives the column a database type instead of its kind's default: `citext`, `varchar(40)
-   * COLLATE "de_DE"`, or a user-defined type. On PostgreSQL, an {@linkcode enumeration} becomes a native
+   * Gives the column a database type instead of its kind's default: `citext`, `char(2)`
+   * or a user-defined type. On PostgreSQL, an {@linkcode enumeration} becomes a native
    * enum of that name, and an integer key of type `serial` uses a sequence. The text is inserted into
    * the statement verbatim. An empty string declares a column without a type, which SQLite allows.
    *
@@ -335,6 +337,33 @@ export class ColumnBuilder<
       );
     }
     return this.#with({ databaseType: type });
+  }
+
+  /**
+   * Names the collation by which a text column sorts and compares: `"de-x-icu"`, `"C"` for the order
+   * of bytes, or `"default"` for the database's. Without one, a new column has the database's, and an
+   * existing column keeps its own. SQLite takes `BINARY`, `NOCASE` and `RTRIM`, and ignores others.
+   *
+   * @throws {DatabaseError} With code `bad_query` if the column is not of text, or the name is empty.
+   *
+   * @example
+   * ```ts
+   * import { eq, memory, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const tags = table("tags", { name: text().collate("NOCASE") });
+   * await using db = memory();
+   * await db.createTables(tags);
+   * await db.insert(tags).values({ name: "Tea" }).run();
+   *
+   * assertEquals(await db.select().from(tags).where(eq(tags.name, "TEA")).count(), 1);
+   * ```
+   */
+  collate(name: string): ColumnBuilder<T, M, Also, Role> {
+    if (this.definition.kind !== "text" || typeof name !== "string" || name === "") {
+      throw new DatabaseError("bad_query", "collate() takes a collation's name, on a text column");
+    }
+    return this.#with({ collation: name });
   }
 
   /**

@@ -459,9 +459,9 @@ function checkName(what: string, name: string): void {
  *   interval.
  * - `gt()` and the like on intervals or on timestamps in different formats, `jsonContains()`,
  *   `lower()`, `upper()` and `ilike()` without `{ unicode: false }`, and
- *   `like()` with a computed pattern need groundwork's own SQL functions. Other programs can read
- *   such a table, but cannot write to it, run `VACUUM` or `PRAGMA integrity_check`, or restore it
- *   from a `.dump`. A check of intervals in plain SQL needs no function.
+ *   `like()` with a computed pattern need groundwork's own SQL functions. A new check or generated
+ *   column with one of them is refused, since SQLite's tools could not restore its table from a dump.
+ *   A check of intervals in plain SQL needs no function.
  *
  * @throws {DatabaseError} With code `bad_query` if a name is empty, two columns have one name, or
  * two primary keys are declared.

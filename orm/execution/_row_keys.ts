@@ -33,7 +33,8 @@ export type Pins = Map<string, DriverValue>;
 /** Whether a column's parameters are spelt as the server prints them, unlike those of `char(8)`. */
 export function isPrinted(info: TableInfo, name: string): boolean {
   const definition = definitionOf(info, name);
-  return PINNED_KINDS.includes(definition?.kind) && definition!.databaseType === undefined;
+  return PINNED_KINDS.includes(definition?.kind) &&
+    (definition!.databaseType ?? definition!.collation) === undefined;
 }
 
 export function definitionOf(

@@ -1,7 +1,7 @@
 /** The terms of an ORDER BY. */
 import { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
-import { type DialectText, expressionOf, join, Sql } from "../sql.ts";
+import { type DialectText, expressionOf, join, raw, Sql } from "../sql.ts";
 import { enumerationOf, ranked } from "../values/enumerations.ts";
 import { isReversed } from "../values/units.ts";
 import { keyed, SORT_KEY } from "../values/keys.ts";
@@ -119,9 +119,26 @@ export function orderOf(expression: Sql, direction: string): Order {
   return byReadValues(expression, upper);
 }
 
-/** An expression by itself sorts in ascending order. */
+const WRITTEN_ORDER = /(?:\s(?<direction>ASC|DESC))?(?:\s+NULLS\s+(?<nulls>FIRST|LAST))?$/i;
+
+/** Reads the order at the end of plain SQL, if any. `toExpression` gets the text before it. */
+export function readOrder(text: string, toExpression: (text: string) => Sql): Order | undefined {
+  const { index, groups } = WRITTEN_ORDER.exec(text.trimEnd())!;
+  const direction = groups!.direction?.toUpperCase() as Order["direction"] | undefined;
+  const nulls = groups!.nulls?.toUpperCase() as Order["nulls"];
+  if (direction === undefined && nulls === undefined) return undefined;
+  return new Order(toExpression(text.slice(0, index)), direction ?? "ASC", nulls);
+}
+
+/** An expression sorts in ascending order, unless it is plain SQL that ends in its own order. */
 export function toOrder(term: Sql | Order): Order {
-  return term instanceof Order ? term : asc(term);
+  if (term instanceof Order) return term;
+
+  const [text, more] = expressionOf(term).chunks;
+  const written = typeof text === "string" && more === undefined
+    ? readOrder(text, raw)
+    : (term as { findOrder?(): Order | undefined }).findOrder?.();
+  return written ?? asc(term);
 }
 
 /**

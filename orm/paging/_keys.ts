@@ -1,7 +1,8 @@
 /** The sort keys of a paged query, and the condition that a row comes after a cursor. */
 import { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
-import { and, asc, or, Order } from "../expressions.ts";
+import { and, or, Order } from "../expressions.ts";
+import { toOrder } from "../expressions/order.ts";
 import { join, raw, type Sql, sql } from "../sql.ts";
 import { primaryKeyOf, type TableInfo } from "../table.ts";
 
@@ -65,7 +66,7 @@ export function sortKeysOf(
   selected: readonly Sql[],
   given: readonly Sql[] | undefined,
 ): SortKey[] {
-  const orders = shape.orderBy.map((order) => order instanceof Order ? order : asc(order));
+  const orders = shape.orderBy.map(toOrder);
   // One direction throughout lets an index serve the order.
   const direction = orders.at(-1)?.direction ?? "ASC";
   for (const expression of given ?? uniqueKeyOf(shape, selected)) {

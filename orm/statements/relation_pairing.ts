@@ -53,7 +53,8 @@ export function isPlainPair(first: Column, second: Column): boolean {
   if (family === undefined || family !== familyOf(second)) return false;
   return family !== "text" ||
     [first, second].every(({ definition }) =>
-      definition?.values !== undefined || EXACT_TEXT.test(definition?.databaseType ?? "")
+      definition?.values !== undefined ||
+      (definition?.collation === undefined && EXACT_TEXT.test(definition?.databaseType ?? ""))
     );
 }
 
@@ -128,6 +129,8 @@ function canJoin(first: Column, second: Column): boolean {
   if (kinds.every(isNumberKind) || kinds.every(isDated)) return true;
   if (first.kind !== second.kind) return false;
   if (!first.kind?.startsWith("text")) return true;
+
+  if (first.definition?.collation !== second.definition?.collation) return false;
 
   const types = [first, second].map(({ definition }) => definition?.databaseType);
   if (types.every((type) => type === undefined)) return first.kind !== "text";

@@ -178,7 +178,8 @@ databaseTest("`lower()`, `upper()` and `ilike()` fold the case of all letters", 
 });
 
 // The engine's `lower` ignores collations.
-databaseTest("`{ unicode: false }` folds the case of A to Z only", async (db) => {
+databaseTest("`{ unicode: false }` folds the case of A to Z only, under `C`", async (db) => {
+  const users = table("users", { name: text().collate("C") });
   await db.createTables(users);
   await db.insert(users).values({ name: "ÉMILE" });
   const ascii = { unicode: false };
@@ -187,12 +188,14 @@ databaseTest("`{ unicode: false }` folds the case of A to Z only", async (db) =>
 }, { onEngine: false });
 
 databaseTest(
-  "a column of the database's own text type folds case as the database does",
+  "a column of the database's own text type folds all letters",
   async (db) => {
     const words = table("words", { word: text().databaseType("text") });
     await db.createTables(words);
     await db.insert(words).values({ word: "ÉMILE" });
-    const expected = await db.query(sql`SELECT lower('ÉMILE') AS low`);
+    const expected = db.dialect.name === "sqlite"
+      ? [{ low: "émile" }]
+      : await db.query(sql`SELECT lower('ÉMILE') AS low`);
     assertEquals(await db.select({ low: lower(words.word) }).from(words).find(), expected);
   },
 );

@@ -69,9 +69,10 @@ function insertSource(
 
 /** `COLLATE "default"` changes nothing for a value that has no other collation. */
 function withoutNeedlessCollation(key: Expr): Expr {
-  const isNeedless = key.kind === "call" && key.id === 'COLLATE "default"' &&
-    !bringsCollation(key.args[0]!);
-  return isNeedless ? key.args[0]! : key;
+  if (key.kind !== "call") return key;
+  const args = key.args.map(withoutNeedlessCollation);
+  const isNeedless = key.id === 'COLLATE "default"' && !bringsCollation(key.args[0]!);
+  return isNeedless ? args[0]! : { ...key, args };
 }
 
 function arbiters(scope: Scope, target: WriteTarget, slots: Slot[], node: OnConflict): Index[] {
@@ -112,7 +113,7 @@ function arbiters(scope: Scope, target: WriteTarget, slots: Slot[], node: OnConf
   const covers = (all: Expr[], some: Expr[]) => some.every((a) => all.some((b) => sameExpr(a, b)));
   const found = unique.filter((index) => {
     const { keys, where } = indexExprs(scope, index, table, slots);
-    const plain = keys.map((key) =>
+    const plain = keys.map(withoutNeedlessCollation).map((key) =>
       key.kind === "call" && key.id.startsWith("COLLATE") && !covers(wanted, [key])
         ? key.args[0]!
         : key
