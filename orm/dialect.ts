@@ -157,11 +157,6 @@ export interface Dialect {
   sortable?(kind: ValueKind): Wrapping | undefined;
   /** Rewrites the texts of a template with decimals, where these do not compare by themselves. */
   decimalTemplate?(strings: readonly string[], isDecimal: readonly boolean[]): string[];
-  /** Rewrites the texts of a template with days, times or intervals, where these are stored as text. */
-  timeTemplate?(
-    strings: readonly string[],
-    kinds: readonly (ValueKind | undefined)[],
-  ): readonly string[];
   /** Refuses SQL that may not give PostgreSQL's result. */
   onDifference?(place: string, reason: string): void;
   /** The wrapping that aggregates an expression of this kind. */
@@ -237,7 +232,10 @@ export interface Dialect {
   /** How JSON is read. */
   readonly json: JsonDialect;
   /** The statements that create tables with their indexes, in an order that works. */
-  createTables(tables: readonly TableBase[]): string[];
+  createTables(tables: readonly TableBase[], options?: {
+    /** Whether the tables are only described, and so may have what new ones cannot. @default {false} */
+    isTrial?: boolean;
+  }): string[];
   /** The statements that keep new views within the policies of tables that exist already. */
   guardViews?(models: readonly TableBase[]): string[];
 }

@@ -24,7 +24,7 @@ import {
   type SelectionFields,
 } from "./statements/mapper.ts";
 import { guarding } from "./base/options.ts";
-import { inline } from "./ddl/schema_sql.ts";
+import { conflictKey, inline } from "./ddl/schema_sql.ts";
 import {
   bindTemplates,
   Change,
@@ -33,7 +33,7 @@ import {
   PreparedChange,
   runAll,
 } from "./change.ts";
-import type { Column } from "./column.ts";
+import { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
@@ -46,6 +46,7 @@ import {
   type CompiledQuery,
   dialectText,
   encode,
+  expressionOf,
   identifier,
   join,
   Sql,
@@ -72,12 +73,12 @@ import {
  */
 export interface ConflictOptions<T extends TableBase> {
   /**
-   * The columns of the unique constraint that detects the conflict. With `set`, PostgreSQL needs
-   * this or `constraint`.
+   * The columns of the unique constraint that detects the conflict, or the expressions of a unique
+   * index, written as in the index. With `set`, PostgreSQL needs this or `constraint`.
    *
    * @default {any unique constraint}
    */
-  columns?: readonly Column[];
+  columns?: readonly Sql[];
   /** The condition of the unique index on these columns, where it has one. @default {none} */
   indexWhere?: Sql;
   /**
@@ -464,7 +465,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   }
 
   /** The columns in which the rows of one statement must differ. Only PostgreSQL asks for that. */
-  #keyColumns(rows: readonly NamedValues[]): readonly Column[] | undefined {
+  #keyColumns(rows: readonly NamedValues[]): readonly Sql[] | undefined {
     const { conflict } = this.#state;
     if (rows.length < 2 || conflict?.set === undefined) return undefined;
     return this.#executor.dialect.conflictNeedsColumns ? conflict.columns : undefined;
@@ -633,7 +634,9 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       return sql` ON CONSTRAINT ${identifier(constraint)}`;
     }
     if (columns === undefined) return sql``;
-    const names = join(columns.map((column) => identifier(column.name)));
+    const names = join(
+      columns.map(expressionOf).map((key) => dialectText((to) => conflictKey(to, key))),
+    );
     // A parameter would not let the database see that it is the index's condition.
     const where = indexWhere && dialectText((to) => inline(to, indexWhere));
     return where === undefined ? sql` (${names})` : sql` (${names}) WHERE ${where}`;
@@ -756,8 +759,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   ): RowWrite {
     const info = this.#info;
     const { columns = [], indexWhere, where, set } = this.#state.conflict!;
-    const tests = columns.map(({ key }) => {
-      const column = info.columns.get(key);
+    const tests = columns.map((key) => {
+      const column = key instanceof Column ? info.columns.get(key.key) : undefined;
       return column && hasValueOf(column, rows);
     });
     const isSuperset = rows.length !== 1 || tests.length === 0 || tests.includes(undefined) ||
@@ -874,8 +877,13 @@ function refuseUnfilled(info: TableInfo, source: TableInfo): void {
 /** Returns a function that gives the key of a row, or `undefined` if only the database knows it. */
 function keyReader(
   dialect: Dialect,
-  columns: readonly Column[],
+  keys: readonly Sql[],
 ): (row: NamedValues) => string | undefined {
+  // Only the database knows an expression's value, so any two rows may have the same.
+  const columns = keys.filter((key): key is Column =>
+    key instanceof Column && key.definition.generated === undefined
+  );
+  const hasExpression = columns.length < keys.length;
   const encoders = columns.map((column) => encoderOf(dialect, column));
   return (row) => {
     const parts: string[] = [];
@@ -887,7 +895,7 @@ function keyReader(
       if (content instanceof Sql || content instanceof SqlSource) return undefined;
       parts[at] = String(encoders[at]!(content));
     }
-    return parts.length === 0 ? undefined : parts.join("\0");
+    return parts.length === 0 && !hasExpression ? undefined : parts.join("\0");
   };
 }
 

@@ -618,34 +618,16 @@ export function interpolated(content: unknown): Sql {
 }
 
 const isDecimal = (content: unknown) => content instanceof Sql && content.kind === "numeric";
-const isTemporal = (content: unknown) =>
-  content instanceof Sql &&
-  (isDated(content.kind) || content.kind === "time" || content.kind === "interval");
-const OPERATORS = /[-+*/<>=]|\bBETWEEN\b|\bIN\s*\(/i;
 
-/** The kind of a template's value, as far as days and intervals can be calculated with it. */
-function operandKind(content: unknown): ValueKind | undefined {
-  if (content instanceof Sql) return content.kind;
-  if (typeof content === "object") return temporalKindOf(content);
-  if (typeof content === "string") return /^P[-\dT]/.test(content) ? "interval" : undefined;
-  return Number.isInteger(content) ? "integer" : undefined;
-}
+/** Returns the texts of a template, which a dialect may have to rewrite around decimals. */
+function textsOf(strings: readonly string[], values: readonly unknown[]): readonly SqlChunk[] {
+  if (!values.some(isDecimal) || strings.join("") === "") return strings;
 
-/** Returns the texts of a template, which a dialect may have to rewrite around decimals and times. */
-export function textsOf(
-  strings: readonly string[],
-  values: readonly unknown[],
-): readonly SqlChunk[] {
-  const hasDecimals = values.some(isDecimal) && strings.join("") !== "";
-  const hasTimes = values.some(isTemporal) && strings.some((text) => OPERATORS.test(text));
-  if (!hasDecimals && !hasTimes) return strings;
-
-  const [kinds, decimals] = [values.map(operandKind), values.map(isDecimal)];
+  const decimals = values.map(isDecimal);
   let last: { dialect: Dialect; texts: readonly string[] } | undefined;
   const textsFor = (dialect: Dialect) => {
     if (last?.dialect === dialect) return last.texts;
-    const timed = hasTimes && dialect.timeTemplate?.(strings, kinds) || strings;
-    last = { dialect, texts: hasDecimals && dialect.decimalTemplate?.(timed, decimals) || timed };
+    last = { dialect, texts: dialect.decimalTemplate?.(strings, decimals) ?? strings };
     return last.texts;
   };
   return strings.map((_text, at) => ({

@@ -1,10 +1,14 @@
 /**
- * PostgreSQL uses an index only for comparisons in the index's collation. `text()` asks for "C",
- * while an adopted key has the database's collation, so a new reference must take its key's.
+ * Settles the collations of the text columns whose models name none. An existing column keeps its own.
+ * A new reference takes its key's, since PostgreSQL uses an index only in the index's collation.
  *
  * @module
  */
 import { columnDefinition, isText } from "../migrations/postgres_diff.ts";
+import { collateClause } from "../ddl/schema_sql.ts";
+import type { Dialect } from "../dialect.ts";
+import { infoOf, type TableBase } from "../table.ts";
+import { keyOf } from "../migrations/schema_diff.ts";
 import type {
   ColumnDescription,
   Renames,
@@ -21,6 +25,31 @@ function referencedBy(table: TableDescription, column: string) {
   return undefined;
 }
 
+/** Marks the columns of a description whose models name a collation, or the plain type `text`. */
+export function withNamedCollations(
+  dialect: Dialect,
+  description: SchemaDescription,
+  models: readonly TableBase[],
+): SchemaDescription {
+  const tables = new Map(description.tables);
+  for (const info of models.map(infoOf)) {
+    const key = keyOf({ name: info.name, schema: info.options.schema });
+    const table = tables.get(key);
+    if (table === undefined) continue;
+
+    const named = [...info.columns.values()]
+      .filter(({ definition }) =>
+        collateClause(dialect, definition) !== "" || definition.databaseType === "text"
+      )
+      .map(({ name }) => name);
+    const columns = table.columns.map((column) =>
+      named.includes(column.name) ? { ...column, isCollationNamed: true } : column
+    );
+    tables.set(key, { ...table, columns });
+  }
+  return { ...description, tables };
+}
+
 /** Gives the target's new references their keys' collations. Other columns keep their own. */
 export function withKeyCollations(
   present: SchemaDescription,
@@ -35,6 +64,8 @@ export function withKeyCollations(
     column: ColumnDescription,
     visited: readonly ColumnDescription[],
   ): string | undefined => {
+    if (column.isCollationNamed) return column.collation;
+
     const oldTable = present.tables.get(oldKeys.get(key) ?? key);
     const old = oldTable?.columns.find(({ name, type }) =>
       (renamedColumns[`${key}.${name}`] ?? name) === column.name && isText(type)
@@ -47,8 +78,7 @@ export function withKeyCollations(
 
     const parent = target.tables.get(reference.key)?.columns
       .find(({ name, type }) => name === reference.name && isText(type));
-    const isChosen = collation !== undefined && collation !== '"C"';
-    if (parent === undefined || isChosen) return collation;
+    if (parent === undefined) return collation;
     return collationOf(reference.key, parent, [...visited, column]);
   };
 

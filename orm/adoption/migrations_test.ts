@@ -102,7 +102,7 @@ serverTest("A new reference takes its key's collation, and an old one keeps its 
   project.edit("plain: text()", `plain: ${reference}, editor: ${reference}, note: text()`);
   project.source += `export const likes = table("likes", { fan: ${reference} });`;
   await project.migrate();
-  assertEquals(await collationsOf(db, "posts"), ['"C"', undefined, undefined, '"C"']);
+  assertEquals(await collationsOf(db, "posts"), ['"C"', undefined, undefined, undefined]);
   assertEquals(await collationsOf(db, "likes"), [undefined]);
   assertEquals(await project.differences(), []);
 
@@ -112,9 +112,9 @@ serverTest("A new reference takes its key's collation, and an old one keeps its 
 
 serverTest("`createTables()` gives a reference the collation that its key declares", async () => {
   await using db = open(await cluster.createDatabase());
-  const users = table("users", { id: text().databaseType("text").primaryKey() });
+  const users = table("users", { id: text().collate("C").primaryKey() });
   await db.createTables(users, table("posts", { editor: text().references(() => users.id) }));
-  assertEquals(await collationsOf(db, "posts"), [undefined]);
+  assertEquals(await collationsOf(db, "posts"), ['"C"']);
 });
 
 serverTest("A down file without a way back says why, and leaves other columns alone", async () => {

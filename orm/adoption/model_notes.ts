@@ -2,7 +2,6 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { builderOf, chosenKind, postgresType, sqliteType } from "./column_sources.ts";
 import type { ModelSourceOptions } from "../migrations/model_source.ts";
-import { isText } from "../migrations/postgres_diff.ts";
 import type {
   ColumnDescription,
   SchemaDescription,
@@ -16,9 +15,6 @@ const CREATED = /^(?:date)?_?(?:created?|inserted|added)_?(?:at|on|date|time)?$/
 
 // floor-ignore: source text for the user's models
 const CLOCK = { date: "new Date()", milliseconds: "Date.now()" };
-
-const COLLATION_NOTE = "The text columns keep the database's collation, but a new text() " +
-  'column sorts by bytes. For a column like the others, write text().databaseType("text").';
 
 function sqliteGuess(column: ColumnDescription, options: ModelSourceOptions): string | undefined {
   const { holds, resembles, type } = column;
@@ -101,10 +97,5 @@ export function modelNotes(schema: SchemaDescription, options: ModelSourceOption
     }
   }
 
-  const notes = [...columnsByNote].map(([note, columns]) => [`${note}:`, ...columns].join("\n  "));
-  const followsLocale = !isSqlite &&
-    [...schema.tables.values()].some(({ columns }) =>
-      columns.some(({ type, collation }) => isText(type) && collation === undefined)
-    );
-  return followsLocale ? [...notes, COLLATION_NOTE] : notes;
+  return [...columnsByNote].map(([note, columns]) => [`${note}:`, ...columns].join("\n  "));
 }

@@ -130,7 +130,6 @@ serverTest("`introspect --dates` gives a Date for a plain timestamp", async () =
 
   const { output } = await running("introspect", url);
   assertStringIncludes(output, "For a Date, add --dates:\n  t.at");
-  assertStringIncludes(output, "keep the database's collation");
   assertStringIncludes(output, "No model for the table drizzle.__drizzle_migrations");
   assertStringIncludes((await running("introspect", url, "--dates")).output, "at: timestamp()");
 

@@ -9,7 +9,7 @@ export const PLAIN_KIND: RegExp = /^(?:integer|bigint|real|text|boolean|uuid|blo
 
 /** The names, in lower case, that any table gives to a column of another kind. */
 const SPECIAL_NAMES = new Set<string>();
-/** Those of the columns that `text()` and `varchar()` create with `COLLATE "C"`. */
+/** Those of the text columns that name no collation, and so may have `COLLATE "C"`. */
 const BYTEWISE_NAMES = new Set<string>();
 /** Those of ranges, for which `lower()` and `upper()` are bounds. */
 const RANGE_NAMES = new Set<string>();
@@ -21,10 +21,11 @@ const WORD = /[\p{L}_][\p{L}\p{N}_$]*/gu;
 const wordsOf = (text: string): string[] => text.toLowerCase().match(WORD) ?? [];
 
 /** Notes a column, so that plain SQL without its name need not be looked at again. */
-export function noteColumn(name: string, { kind, databaseType }: ColumnDefinition): void {
+export function noteColumn(name: string, definition: ColumnDefinition): void {
+  const { kind, databaseType, collation } = definition;
   const word = name.toLowerCase();
   if (!PLAIN_KIND.test(kind)) SPECIAL_NAMES.add(word);
-  else if (kind === "text" && databaseType === undefined) BYTEWISE_NAMES.add(word);
+  else if (kind === "text" && (databaseType ?? collation) === undefined) BYTEWISE_NAMES.add(word);
   if (databaseType !== undefined && /range/i.test(databaseType)) RANGE_NAMES.add(word);
 }
 
@@ -44,7 +45,7 @@ export function mayNameSpecial(texts: readonly string[]): boolean {
   return words.some((word) => SPECIAL_NAMES.has(word));
 }
 
-/** Whether a text names a column whose collation knows only the letters A to Z. */
+/** Whether a text names a column whose collation may know only the letters A to Z. */
 export function namesBytewiseText(text: string): boolean {
   const words = wordsOf(text);
   return words.some((word) => BYTEWISE_NAMES.has(word)) &&

@@ -27,6 +27,8 @@ export interface ColumnDescription {
   readonly virtual?: boolean;
   /** Its collation on PostgreSQL, as SQL, where it is not the type's own. */
   readonly collation?: string;
+  /** Whether a model chose that collation, so that an existing column must take it. */
+  readonly isCollationNamed?: boolean;
   /** The sequence that a serial column owns, as SQL. */
   readonly sequence?: string;
   /**

@@ -41,9 +41,7 @@ function names(dialect: Dialect, columns: readonly Column[]): string {
 
 /** A constant or an expression as text: a definition cannot have parameters. */
 export function inline(dialect: Dialect, content: Sql): string {
-  // A definition is translated as a whole, and without functions of our own.
-  const timeTemplate: Dialect["timeTemplate"] = (strings) => strings;
-  return withLiterals({ ...dialect, timeTemplate }, content.unqualified());
+  return withLiterals(dialect, content.unqualified());
 }
 
 function withLiterals(dialect: Dialect, content: Sql): string {
@@ -101,19 +99,28 @@ function typeOf(
 }
 
 const COLLATION = / COLLATE .*|$/is;
+const SQLITE_COLLATION = /^(?:BINARY|NOCASE|RTRIM)$/i;
 
-/** A column's type, with the collation of the key that it references: an index serves no other. */
+/** The clause for the collation that a model names, with a space before it; empty if it has none. */
+export function collateClause(dialect: Dialect, definition: ColumnDefinition): string {
+  const { collation, databaseType = "" } = definition;
+  if (collation === undefined) return COLLATION.exec(databaseType)![0];
+
+  const isKnown = dialect.name !== "sqlite" || SQLITE_COLLATION.test(collation);
+  return isKnown ? ` COLLATE ${dialect.identifier(collation)}` : "";
+}
+
+/** A column's type. On PostgreSQL, a reference takes its key's collation: an index serves no other. */
 function collatedType(dialect: Dialect, definition: ColumnDefinition): string {
-  const type = typeOf(dialect, definition);
-  if (dialect.name !== "postgres" || definition.kind !== "text") return type;
-
   let key = definition;
   const visited = new Set<ColumnDefinition>();
-  while (key.databaseType === undefined && key.references && !visited.has(key)) {
+  const followsKey = dialect.name === "postgres" && definition.kind === "text";
+  while (followsKey && (key.databaseType ?? key.collation) === undefined && key.references) {
+    if (visited.has(key)) break;
     visited.add(key);
     key = key.references().definition;
   }
-  return type.replace(COLLATION, () => COLLATION.exec(typeOf(dialect, key))![0]);
+  return typeOf(dialect, definition).replace(COLLATION, () => collateClause(dialect, key));
 }
 
 /** The definition of one column. */
@@ -125,7 +132,8 @@ function columnSql(dialect: Dialect, info: TableInfo, column: Column, references
   const type = needsOtherType ? "INT" : collatedType(dialect, definition);
   const parts = [
     dialect.identifier(column.name),
-    dialect.kindComment?.(definition, type) ?? "",
+    dialect.kindComment?.(definition, definition.collation ? typeOf(dialect, definition) : type) ??
+      "",
     type,
   ];
   const numbered = !isBorrowed && (definition.kind === "integer" || definition.kind === "bigint") &&
@@ -224,6 +232,17 @@ function expressionIn(key: Sql | Order): Sql {
 /** What may follow an expression in plain SQL: an operator class, and an order. */
 const KEY_OPTIONS =
   /(?:\s+[\w.]+_ops(?:\s*\([^()]*\))?)?(?:\s+(?:ASC|DESC))?(?:\s+NULLS\s+(?:FIRST|LAST))?\s*$/i;
+
+const BYTEWISE_CALL = /^\((?<call>(?:lower|upper)\(.*\)) COLLATE "C"\)$/s;
+
+/** A column or an expression as an index has it, which is how an upsert must name it. */
+export function conflictKey(dialect: Dialect, key: Sql): string {
+  if (key instanceof Column) return dialect.identifier(key.name);
+
+  // PostgreSQL keeps the collation of a key apart from its expression.
+  const text = inline(dialect, key);
+  return `(${BYTEWISE_CALL.exec(text)?.groups?.call ?? text})`;
+}
 
 /** One key of an index. It puts NULL where a query with the same order does, which can then use it. */
 function indexKey(dialect: Dialect, key: Sql | Order): string {

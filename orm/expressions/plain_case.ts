@@ -1,4 +1,10 @@
-/** Makes `lower()`, `upper()` and `ILIKE` in plain SQL cover all letters, as the builders do. */
+/**
+ * Keeps `lower()`, `upper()` and `ILIKE` in plain SQL covering all letters on PostgreSQL. A text column
+ * whose model names no collation may have "C" in the database, which knows only A to Z.
+ *
+ * @module
+ */
+import { Column } from "../column.ts";
 import { namesBytewiseText } from "../columns/bare_names.ts";
 import { allTokensOf } from "../sql_text/sql_tokens.ts";
 import { dialectText, Sql } from "../sql.ts";
@@ -34,22 +40,22 @@ function closing(tokens: readonly string[], open: number): number {
   return -1;
 }
 
-/** A call for all letters. PostgreSQL needs help only with our collation, and a range takes none. */
+/** A call for all letters, in the form that existing indexes have. A range takes no collation. */
 function callOf(name: string, argument: Sql, names: string): Sql {
-  const part = (sqlite: string, bytewise: string, other: string) =>
-    dialectText((dialect) => {
-      if (dialect.name === "sqlite") return sqlite;
-      return namesBytewiseText(names) ? bytewise : other;
-    }).chunks;
+  const part = (collated: string, written: string) =>
+    dialectText((dialect) =>
+      dialect.name === "postgres" && namesBytewiseText(names) ? collated : written
+    ).chunks;
   return new Sql([
-    ...part(`unicode_${name}(`, `(${name}((`, `${name}(`),
+    ...part(`(${name}((`, `${name}(`),
     ...argument.chunks,
-    ...part(")", ') COLLATE "default") COLLATE "C")', ")"),
+    ...part(') COLLATE "default") COLLATE "C")', ")"),
   ]);
 }
 
 /** The names of the columns in a value of a template. */
 function namesIn(content: unknown): string[] {
+  if (content instanceof Column && content.definition.collation !== undefined) return [];
   return (content instanceof Sql ? content.chunks : []).flatMap((chunk) =>
     typeof chunk === "string" ? chunk : chunk.type === "identifier" ? chunk.names.slice(-1) : []
   );

@@ -2,6 +2,7 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { refuseExtra } from "./condition_checks.ts";
 import { BAD_QUERY } from "../base/options.ts";
+import { Column } from "../column.ts";
 import { type Derived, expressionOf, Sql, sql, value } from "../sql.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
 import { dialectCondition, text } from "./operands.ts";
@@ -141,8 +142,8 @@ export function escapeLike(content: string): string {
 export interface CaseOptions {
   /**
    * Covers all letters. PostgreSQL takes them from the database's locale, which must not be `C`.
-   * With `false`, SQLite covers only A to Z, as do PostgreSQL's `text()` and `varchar()` columns.
-   * Other programs can then write to a SQLite table whose definition has the call.
+   * With `false`, the database's own function runs: SQLite's covers only A to Z, as does
+   * PostgreSQL's under the collation `C`. A check or a generated column on SQLite needs `false`.
    *
    * @default {true}
    */
@@ -155,12 +156,24 @@ function isUnicode(caller: string, options: CaseOptions | undefined): boolean {
   return checkOptions(caller, options, { unicode: "boolean" }, BAD_QUERY).unicode !== false;
 }
 
-/** Converts the case of all letters. The result sorts by its bytes, as a `text()` column does. */
+/** Whether an expression is a column that names a collation which knows all letters. */
+function followsLocale(expression: Sql): boolean {
+  const collation = expression instanceof Column ? expression.definition.collation : undefined;
+  return collation !== undefined && collation !== "C" && collation !== "POSIX";
+}
+
+/**
+ * Converts the case of all letters. A column that names no collation may have "C" in PostgreSQL, and
+ * indexes on this very expression, so its result sorts by bytes.
+ */
 function inUnicode(name: "lower" | "upper", expression: Sql): Sql<string> {
+  const [before, after] = followsLocale(expression)
+    ? [`${name}(`, ")"]
+    : [`(${name}((`, ')::text COLLATE "default") COLLATE "C")'];
   return new Sql([
-    text((dialect) => dialect.name === "sqlite" ? `unicode_${name}(` : `(${name}((`),
+    text((dialect) => dialect.name === "sqlite" ? `unicode_${name}(` : before),
     ...expressionOf(expression).chunks,
-    text((dialect) => dialect.name === "sqlite" ? ")" : ')::text COLLATE "default") COLLATE "C")'),
+    text((dialect) => dialect.name === "sqlite" ? ")" : after),
   ], "text");
 }
 

@@ -22,6 +22,7 @@ import { withKeyCollations } from "../adoption/key_collations.ts";
 import { partlyModelled } from "./_underscore_tables.ts";
 import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts";
 import type { TrialSite } from "./_trial_site.ts";
+import { refuseNewOwnFunctions } from "../sqlite/own_functions.ts";
 import { sqliteDialect } from "../sqlite/sqlite_dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration } from "./migration.ts";
@@ -49,6 +50,8 @@ export async function migrationTo(
   const renamed = renaming.length === 0
     ? history
     : await describeSteps(steps, [migrationText({ statements: renaming, losses: [] })], db);
+  refuseNewOwnFunctions(renamed, modelled);
+
   const origins = await originsOf(migrations, history, db);
   const kept = keepRules(history, modelled, origins, renamed, renames.tables);
   const target = withKeyCollations(

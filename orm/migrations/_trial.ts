@@ -6,6 +6,7 @@ import { rebase } from "./_rebase.ts";
 import { type Step, stepOf } from "./_step.ts";
 import type { TrialSite } from "./_trial_site.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
+import { withNamedCollations } from "../adoption/key_collations.ts";
 import { declaredGrants } from "../ddl/declared_grants.ts";
 import { concurrentIndexes } from "../postgres/postgres_create.ts";
 import { declaredGuards } from "../ddl/declared_guards.ts";
@@ -86,7 +87,8 @@ export function describeTables(
   return onConnection(db, (connection, dialect) => {
     const schema = schemaDialectOf(dialect);
     return schema.scratch(connection, async (scratch) => {
-      for (const text of dialect.createTables(tables)) await scratch.script(text);
+      const statements = dialect.createTables(tables, { isTrial: true });
+      for (const text of statements) await scratch.script(text);
       const description = await schema.introspect(scratch);
       if (dialect.name === "sqlite") return description;
 
@@ -97,7 +99,7 @@ export function describeTables(
       const grants = tables.map(infoOf).flatMap(declaredGrants);
       const concurrent = concurrentIndexes(tables);
       return {
-        ...description,
+        ...withNamedCollations(dialect, description, tables),
         ...guards.length > 0 && { guards: new Set(guards) },
         ...grants.length > 0 && { grants },
         ...concurrent.length > 0 && { concurrentIndexes: concurrent },

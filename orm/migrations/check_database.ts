@@ -14,6 +14,7 @@ import { describeHistory, describeTables, onConnection } from "./_trial.ts";
 import { NoTrialError, type TrialSite, withModelSite, withTrialSite } from "./_trial_site.ts";
 import { schemasOf } from "./schema_diff.ts";
 import { viewKeys } from "./views.ts";
+import { refuseNewOwnFunctions } from "../sqlite/own_functions.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
 import { partlyModelled } from "./_underscore_tables.ts";
 import { within, withoutTables } from "../adoption/unmanaged_tables.ts";
@@ -50,6 +51,7 @@ export async function compareWithModels(
   const present = db.dialect.name === "sqlite"
     ? await db.exclusive((connection) => withHeldSizes(connection, found, target))
     : found;
+  if (migrations === undefined) refuseNewOwnFunctions(present, target);
 
   let kept = keepRules(present, target, unknownOrigins);
   if (migrations !== undefined && kept.hasSurplus) {

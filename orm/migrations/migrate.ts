@@ -1,3 +1,4 @@
+import { withKeyCollations } from "../adoption/key_collations.ts";
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import { checkOptions, either } from "../../_internal/options.ts";
 import { BAD_QUERY, guarding } from "../base/options.ts";
@@ -808,7 +809,7 @@ async function checkAdoptable(
 
   const { statements } = await diffDescriptions(
     made,
-    { ...present, others: made.others },
+    withKeyCollations(made, { ...present, others: made.others }),
     {},
     site,
   );

@@ -63,18 +63,13 @@ const NUMBERS = /^(?:bigint|integer|smallint|numeric.*|double precision|real)$/;
 /** Whether a type is one of the built-in types that have a collation. */
 export const isText = (type: string): boolean => TEXTS.test(type);
 
-/** Whether a column takes its key's collation with a new reference, or its old one back. */
+/** Whether a text column gets another collation. */
 function changesCollation(
-  source: TableDescription,
   target: TableDescription | undefined,
   { name, collation }: ColumnDescription,
 ): boolean {
   const wanted = target?.columns.find((column) => column.name === name);
-  if (wanted === undefined || wanted.collation === collation) return false;
-
-  const refers = ({ constraints }: TableDescription) =>
-    [...constraints.values()].some((key) => isForeign(key) && key.columns.includes(name));
-  return isText(wanted.type) && refers(source) !== refers(target!);
+  return wanted !== undefined && isText(wanted.type) && wanted.collation !== collation;
 }
 
 /** How the values of a column become those of another type. */
@@ -143,7 +138,7 @@ function changeOf(
   const anew = new Set<string>();
   const wantedOf = (name: string) => target?.columns.find((one) => one.name === name);
   const changesType = (column: ColumnDescription) =>
-    wantedOf(column.name)?.type !== column.type || changesCollation(source!, target, column);
+    wantedOf(column.name)?.type !== column.type || changesCollation(target, column);
   // A generated column stops others from changing.
   const typesChange = source?.columns.some(changesType);
   for (const column of source?.columns ?? []) {
@@ -586,8 +581,7 @@ function changeColumns(
     if (!isWider(column.type, wanted.type)) {
       losses.push(`type of ${keyOf(target)}.${column.name}: ${column.type} to ${wanted.type}`);
     }
-    const isCollated = changesCollation(source, target, column);
-    alters.push(...changeColumn(dialect, source, column, wanted, isCollated));
+    alters.push(...changeColumn(dialect, source, column, wanted, changesCollation(target, column)));
   }
   for (const column of target.columns) {
     if (source.columns.some((one) => one.name === column.name)) continue;
@@ -622,9 +616,10 @@ function changeColumn(
       change("DROP DEFAULT");
       content = null;
     }
-    const { collation } = isText(from.type) && isText(to.type) && !isCollated ? from : to;
+    const { collation } = to;
     const type = collation === undefined ? to.type : `${to.type} COLLATE ${collation}`;
-    change(`TYPE ${type} USING ${conversion(name, from.type, to.type)}`);
+    const using = from.type === to.type ? "" : ` USING ${conversion(name, from.type, to.type)}`;
+    change(`TYPE ${type}${using}`);
     if (isNumbered && from.sequence) result.push(`ALTER SEQUENCE ${from.sequence} AS ${to.type}`);
   }
   if (!to.generated && !isNumbered && content !== defaultOf(to)) {

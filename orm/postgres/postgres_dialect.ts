@@ -55,8 +55,7 @@ const NOW_TRUNCATED = "date_trunc('milliseconds', CURRENT_TIMESTAMP)";
 const NOW_ROUNDED = "CURRENT_TIMESTAMP(3) /* now() */";
 
 /**
- * The dialect of PostgreSQL 12 and later. Text columns sort by their bytes (`COLLATE "C"`),
- * as they do in SQLite. Generated columns are always stored.
+ * The dialect of PostgreSQL 12 and later. Generated columns are always stored.
  *
  * @category Drivers
  */
@@ -86,11 +85,10 @@ export const postgresDialect: Dialect = {
   guardViews: (models) => guardViews(postgresDialect, models),
   identifier: quote,
   typeName(kind, precision, scale) {
-    if (kind === "text") return 'text COLLATE "C"';
     if (precision === undefined) return castName(kind);
     return `numeric(${precision},${scale})${kind === "numeric[]" ? "[]" : ""}`;
   },
-  varchar: (length) => `character varying(${length}) COLLATE "C"`,
+  varchar: (length) => `character varying(${length})`,
   castName,
   generated: () => "STORED",
   isPlain: (kind, wide, declared) =>

@@ -49,12 +49,8 @@ function checkPlainParts(
 ): void {
   const { whole, parts } = plainTextsOf(expression);
   const verdicts = parts.map((part) => checkPlainSql(part, { columns: setting.columns }));
-  // No builder knows that these need a conversion.
-  for (const { type } of verdicts) {
-    if (type === "member" || type === "inexact" || type === "clock") {
-      refuse(place, reasonFor(type));
-    }
-  }
+  // No builder knows that the clock needs a conversion.
+  if (verdicts.some(({ type }) => type === "clock")) refuse(place, reasonFor("clock"));
   if (whole !== undefined && !isTranslated(whole)) verdicts.push(checkPlainSql(whole, setting));
   for (const { doubt } of verdicts) {
     if (doubt !== undefined) refuse(place, reasonFor(doubt));
@@ -72,8 +68,8 @@ function plainDefault(
   // The clock is the same on both databases, and a moment is read in any format.
   const isClock = doubt === "clock" && !isLikely;
   if (doubt !== undefined && !isClock) refuse(place, reasonFor(doubt));
-  const needsEdits = doubt === undefined &&
-    checkPlainSql(written, { ...setting, columns: new Map() }).doubt !== undefined;
+  const needsEdits = doubt === undefined && (text.includes("decimal_") ||
+    checkPlainSql(written, { ...setting, columns: new Map() }).doubt !== undefined);
   return raw(needsEdits ? portable(text) : written);
 }
 

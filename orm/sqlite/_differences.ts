@@ -1,4 +1,4 @@
-/** What becomes of SQL that runs on SQLite, but may not give PostgreSQL's result. */
+/** The refusals of SQL that would misread a stored decimal, time or JSON value on SQLite. */
 import { DatabaseError } from "../errors.ts";
 import type { PlainType } from "./_plain_checker.ts";
 import { isEpoch } from "./_stored_forms.ts";
@@ -14,16 +14,11 @@ const REASONS: Partial<Record<PlainType, string>> = {
   numeric: "it compares decimals as text, and calculates with doubles; use add(), multiply(), " +
     'cast(), sum(), max(), gt() and the like, or name the kind with reads("numeric")',
   fraction: DOUBLES,
-  inexact: DOUBLES,
   computed: DOUBLES,
-  real: "it rounds and prints doubles in its own way; use cast()",
-  boolean: "it prints a boolean as 1 or 0; use cast()",
-  text: "its LIKE ignores case; use like() or ilike()",
   json:
     'it takes JSON as text; use jsonGet(), eq() and the like, or name the kind with reads("json")',
   member: "its ->> gives numbers and booleans, not their text; use jsonText() or jsonNumber()",
   clock: "its clock has another format; use now(), with dateAdd() or dateSubtract()",
-  null: "it sorts NULL first; write NULLS LAST, or use asc() or desc()",
 };
 
 /** Says what SQLite does with plain SQL on values of a type, and what to write instead. */

@@ -1,13 +1,14 @@
 /**
- * Gives each part of plain SQL its type in PostgreSQL. A part with a decimal, a time or JSON passes only
- * in a form that is known to have the same result on SQLite, as it is or with an edit. Any other form
- * leaves a doubt.
+ * Corrects plain SQL that touches a column of decimals, times or JSON, which SQLite stores in forms of
+ * our own. Each part gets a type. A part with such a column passes if it is right as it is or with an
+ * edit, and otherwise leaves a doubt. All other SQL stays as it is written.
  *
  * @module
  */
 import { allTokensOf, quoteText, unquote } from "../sql_text/sql_tokens.ts";
 import { isDated, readInstant, readMoment } from "../values/times.ts";
 import type { ValueKind } from "../values/value_kind.ts";
+import { DECIMAL_OPERATORS } from "./sqlite_functions.ts";
 import { type Columns, COMPARISON } from "./_definition_tokens.ts";
 import { PlainParser, type Rules, type Span } from "./_plain_parser.ts";
 import {
@@ -23,14 +24,13 @@ import {
 } from "./_stored_forms.ts";
 
 /**
- * The kind of a value, or one of these. PostgreSQL has a decimal where SQLite has its nearest double
- * (`fraction`), any double (`inexact`), or one from exact steps in a definition (`computed`). `member`
- * comes from `->>`, and `string` has no type until it meets another value.
+ * The kind of a value, or one of these. A `fraction` is a double that comes from constants such as
+ * `1.2`, and `computed` a decimal from exact steps in a definition. `member` comes from `->>`, and
+ * `string` has no type until it meets another value.
  */
 export type PlainType =
   | ValueKind
   | "fraction"
-  | "inexact"
   | "computed"
   | "member"
   | "clock"
@@ -48,10 +48,8 @@ interface Term extends Span {
   readonly isOpaque?: boolean | undefined;
   /** Whether it is a sum of single values, which the rewriter of a definition's times reads. */
   readonly isFlat?: boolean | undefined;
-  /** For a fraction, whether doubles hold it exactly, and whether it is whole. */
-  readonly fit?: "binary" | "whole" | undefined;
-  /** Whether SQLite may print it with other digits. */
-  readonly hasOtherDigits?: boolean | undefined;
+  /** For a fraction, edits it to give an exact decimal, if that can be done. */
+  readonly makeExact?: (() => void) | undefined;
   /** For a call of a time function of SQLite, the kinds that its result compares rightly with. */
   readonly comparesWith?: readonly ValueKind[] | undefined;
 }
@@ -93,21 +91,18 @@ export const SORT_KEYS: Partial<Record<PlainType, string>> = {
   interval: "interval_key",
   json: "json_sort_key",
 };
-const ORDINARY = /^(?:integer|real|text|boolean|blob|string|null|unknown)$/;
-const NUMBER = /^(?:integer|real|numeric|fraction|inexact|computed)$/;
-/** The types whose stored form is the text that PostgreSQL prints. */
-const PRINTED = /^(?:integer|text|blob|string|null|unknown|numeric|date|time|interval)$/;
+/** The types that have no stored form of our own. */
+export const ORDINARY: RegExp =
+  /^(?:integer|real|fraction|text|member|boolean|blob|string|null|unknown)$/;
+const NUMBER = /^(?:integer|real|numeric|fraction|computed)$/;
+/** The other types whose stored form is the text that PostgreSQL prints. */
+const PRINTED = /^(?:numeric|date|time|interval|clock)$/;
+/** The aggregates of decimals. The others are those of the sort keys. */
+const DECIMAL_AGGREGATES: Record<string, string> = { sum: "decimal_sum", avg: "decimal_mean" };
 const TEXT_FUNCTION =
   /^(?:lower|upper|[lr]?trim|substr(?:ing)?|replace|concat(?:_ws)?|string_agg|length|\|\|)$/;
 /** The types by which one decides the type of a choice or a calculation, before all later ones. */
-const RANKS: readonly PlainType[] = [
-  "real",
-  "inexact",
-  "computed",
-  "numeric",
-  "unknown",
-  "fraction",
-];
+const RANKS: readonly PlainType[] = ["real", "computed", "numeric", "unknown", "fraction"];
 /** SQLite's time functions, with the kinds whose stored values sort among their results. */
 const OWN_TIMES = new Map<string, readonly ValueKind[]>([
   ["datetime", ["datetime", "date"]],
@@ -118,7 +113,6 @@ const OWN_TIMES = new Map<string, readonly ValueKind[]>([
 /** Functions for times and JSON that PostgreSQL lacks, so that it has no other result. */
 const SQLITE_ONLY =
   /^(?:strftime|datetime|julianday|unixepoch|json_(?:extract|insert|patch|remove|replace|set|type|valid))$/;
-const WHOLE_DOUBLE = { type: "fraction", fit: "whole", hasOtherDigits: true } as const;
 const NOW = "strftime('%Y-%m-%dT%H:%M:%fZ', 'now')";
 
 const isSpecial = ({ type }: Term) => !ORDINARY.test(type);
@@ -144,6 +138,8 @@ class Checker implements Rules<Term> {
   readonly #names: Setting["names"];
   #doubt: PlainType | undefined;
   #isLikely = false;
+  /** Whether a column or a value in a stored form of our own takes part. */
+  #hasStoredForm = false;
 
   constructor(text: string, { columns, names }: Setting) {
     for (const token of allTokensOf(text)) {
@@ -162,12 +158,21 @@ class Checker implements Rules<Term> {
       if (use === "stored") this.#store(root, target);
       else this.#meet(root, target.kind);
       if (use === "compared") this.#checkOwnTime(root, target.kind);
-      const showsDigits = use === "read" && /^(?:numeric|text)$/.test(target.kind);
-      if (showsDigits && root.hasOtherDigits) this.#distrust(root, false);
     }
-    const text = this.#spaces.map((space, at) => space + (this.#edited[at] ?? "")).join("");
-    const isChoice = root?.parts !== undefined;
-    return { text, type: root?.type, isChoice, doubt: this.#doubt, isLikely: this.#isLikely };
+
+    // A time may meet a column in the builder around it. A column of integers cannot read a fraction.
+    const kind = typeOf(target?.kind ?? "unknown");
+    const meetsColumn = !ORDINARY.test(kind) || (use === "stored" && kind === "integer") ||
+      (root !== undefined && isTime(root.type));
+    const isCorrected = this.#hasStoredForm || meetsColumn;
+    const tokens = isCorrected ? this.#edited : this.#tokens;
+    return {
+      text: this.#spaces.map((space, at) => space + (tokens[at] ?? "")).join(""),
+      type: root?.type,
+      isChoice: root?.parts !== undefined,
+      doubt: isCorrected ? this.#doubt : undefined,
+      isLikely: this.#isLikely,
+    };
   }
 
   #distrust({ type }: Pick<Term, "type">, isLikely = true): Pick<Term, "type"> {
@@ -205,13 +210,12 @@ class Checker implements Rules<Term> {
     // A part of a definition ends where a value or a builder follows.
     if (token === "" && this.#columns) return term("null");
     const hole = HOLE.exec(token)?.groups;
-    if (token[0] === "[" && hole) return term(typeOf(hole.type!), { text: hole.text });
+    if (token[0] === "[" && hole) return this.#note(term(typeOf(hole.type!), { text: hole.text }));
     if (token[0] === "'") return term("string", { text: token.slice(1, -1).replaceAll("''", "'") });
     if (/^\d+$/.test(token)) return term("integer");
     if (/^\.?\d/.test(token)) {
-      const number = Number(token);
-      const fit = number % 1 === 0 ? "whole" : number * 256 % 1 === 0 ? "binary" : undefined;
-      return term("fraction", { text: token, fit, hasOtherDigits: String(number) !== token });
+      const makeExact = () => this.#wrap(term("fraction"), "'", "'", true);
+      return term("fraction", { text: token, makeExact });
     }
 
     const word = token.toUpperCase();
@@ -219,10 +223,15 @@ class Checker implements Rules<Term> {
     if (word === "TRUE" || word === "FALSE") return term("boolean");
     if (word === "CURRENT_TIMESTAMP") return term("clock", { isFlat: false });
     if (word === "CURRENT_DATE") return term("date", { isFlat: false });
-    if (word === "CURRENT_TIME") this.#distrust({ type: "clock" }, false);
     const name = /^["`[]/.test(token) ? unquote(token) : token.split(".").at(-1)!;
     const key = name.toLowerCase();
-    return term(typeOf(this.#columns?.get(key)?.kind ?? this.#names?.get(key) ?? "unknown"));
+    const kind = this.#columns?.get(key)?.kind ?? this.#names?.get(key) ?? "unknown";
+    return this.#note(term(typeOf(kind)));
+  }
+
+  #note(term: Term): Term {
+    this.#hasStoredForm ||= isSpecial(term);
+    return term;
   }
 
   apply(name: string, operands: readonly Term[], span: Span): Term {
@@ -230,7 +239,7 @@ class Checker implements Rules<Term> {
     const isOpaque = !isRead.test(name) || this.#isUnreadForm(name, operands) ||
       operands.some((term) => term.isOpaque || !(NUMBER.test(term.type) || term.type === "null"));
     const comparesWith = OWN_TIMES.get(name);
-    return { isOpaque, comparesWith, ...this.#result(name, operands), ...span };
+    return { isOpaque, comparesWith, ...this.#result(name, operands, span), ...span };
   }
 
   /** The rewriter of a definition's decimals reads no plus sign, and rounds only to fixed places. */
@@ -240,7 +249,7 @@ class Checker implements Rules<Term> {
     return !/^[(-]*\d+\)*$/.test(this.#tokens.slice(second.start, second.end).join(""));
   }
 
-  #result(name: string, operands: readonly Term[]): Omit<Term, keyof Span> {
+  #result(name: string, operands: readonly Term[], span: Span): Omit<Term, keyof Span> {
     const [first, second] = operands;
     if (first === undefined) return { type: "unknown" };
     if (name === "(") return { ...first, text: undefined, parts: [first], isFlat: false };
@@ -255,10 +264,10 @@ class Checker implements Rules<Term> {
       return this.#choose(operands.filter((_term, at) => at !== 1));
     }
     if (/^[-+*/%]$/.test(name)) {
-      return second ? this.#calculate(first, name, second) : this.#number(name, operands);
+      return second ? this.#calculate(first, name, second) : this.#number(name, operands, span);
     }
     if (/^(?:abs|round|sign|nullif|min|max|sum|avg)$/.test(name)) {
-      return this.#number(name, operands);
+      return this.#number(name, operands, span);
     }
     if (name.startsWith("AS ")) return this.#cast(first, name.slice(3));
     if (name === "count") return { type: "integer" };
@@ -271,53 +280,39 @@ class Checker implements Rules<Term> {
 
     if (name.startsWith("->") && (first.type === "json" || first.type === "unknown")) {
       if (first.type === "unknown") return first;
-      const isStep = second!.type === "integer" || /^[\p{L}_][^"]*$/u.test(second!.text ?? "");
-      if (!isStep) this.#distrust(first, false);
       return name === "->" ? { type: "json" } : { type: "member", text: String(first.end) };
     }
     if (name === "LIKE" || TEXT_FUNCTION.test(name)) {
       for (const operand of operands) this.#print(operand);
-      if (name !== "LIKE") return { type: name === "length" ? "integer" : "text" };
-      if (/[a-z\\]/i.test(second!.text ?? "a")) {
-        this.#distrust({ type: "text" }, this.#columns !== undefined && second!.text !== undefined);
-      }
-      return { type: "boolean" };
+      return { type: name === "LIKE" ? "boolean" : name === "length" ? "integer" : "text" };
     }
 
     // SQLite's own functions for times and JSON are meant as they are written.
     const takesOwn = operands.every(({ type }) => type !== "interval" && !isEpoch(type));
     if (SQLITE_ONLY.test(name) && takesOwn) return { type: "unknown" };
 
-    for (const term of operands.filter(isSpecial)) this.#distrust(term, term.type === "interval");
-    if (name === "date" && first.type === "string") this.#distrust({ type: "date" }, false);
-    if (operands.some(({ text }) => text === "now")) this.#distrust({ type: "clock" }, false);
+    const takesNumberAsDay = name === "date" && !second;
+    for (const term of operands.filter(isSpecial)) {
+      this.#distrust(term, term.type === "interval" || takesNumberAsDay);
+    }
     return { type: "unknown" };
   }
 
   item(clause: string, term: Term): void {
-    if (!isSpecial(term)) return;
     const key = SORT_KEYS[term.type];
-    if (!/^(?:ORDER|GROUP|PARTITION|DISTINCT)$/.test(clause)) {
-      const isResult = /^(?:SELECT|RETURNING|SET|VALUES)$/.test(clause);
-      const isRough = /^(?:inexact|member|clock)$/.test(term.type) || term.hasOtherDigits;
-      if (isResult && isRough) this.#distrust(term, false);
-      return;
-    }
-
-    if (term.type === "inexact" || term.type === "member") this.#distrust(term, false);
+    if (key === undefined || !/^(?:ORDER|GROUP|PARTITION|DISTINCT)$/.test(clause)) return;
     if (clause === "DISTINCT") {
-      if (key && !(term.type === "numeric" && isSingle(term))) this.#distrust(term, false);
+      if (!(term.type === "numeric" && isSingle(term))) this.#distrust(term, false);
       return;
     }
-    if (key) this.#key(term, key);
+    this.#key(term, key);
 
     // SQLite sorts NULL before all values, and PostgreSQL after them.
     const direction = /^(?:ASC|DESC)$/.exec(this.#words[term.end] ?? "")?.[0];
     const end = term.end + Number(direction !== undefined);
     const isNotNull = isSingle(term) && HOLE.exec(this.#tokens[term.start]!)?.groups?.notNull;
     if (clause !== "ORDER" || isNotNull || this.#words[end] === "NULLS") return;
-    if (key) this.#edited[end - 1] += direction === "DESC" ? " NULLS FIRST" : " NULLS LAST";
-    else this.#distrust({ type: "null" }, false);
+    this.#edited[end - 1] += direction === "DESC" ? " NULLS FIRST" : " NULLS LAST";
   }
 
   #key(term: Term, key: string, isCovered = false): void {
@@ -332,7 +327,9 @@ class Checker implements Rules<Term> {
     if (terms.length < 2) return;
     // A key around a subquery would take only its first row.
     const keyed = terms.flatMap((term) => term.parts ?? term).find(({ type }) => type in SORT_KEYS);
-    const isListed = terms.slice(1).every((term) => isSingle(term) && term.text !== undefined);
+    const isListed = terms.slice(1).every((term) =>
+      isSingle(term) && (term.text !== undefined || /^(?:integer|real)$/.test(term.type))
+    );
     if (operator === "IN" && keyed && !isListed && !this.#columns) {
       return void this.#distrust(keyed);
     }
@@ -362,11 +359,7 @@ class Checker implements Rules<Term> {
       for (const term of terms) this.#key({ ...term, type: "json" }, SORT_KEYS.json!);
     } else if (find("member")) {
       if (others.some(({ text }) => JSON_TEXT.test(text!))) terms.forEach((t) => this.#toText(t));
-      else if (!isEquality || others.length < terms.length - 1) {
-        this.#distrust(find("member")!, false);
-      }
-    } else if (terms.some(isDecimal)) this.#compareDecimals(operator, terms, isCommon);
-    else if (find("inexact") && !find("real")) this.#distrust(find("inexact")!, isEquality);
+    } else if (terms.some(isDecimal)) this.#compareDecimals(terms, isCommon);
   }
 
   /** Whether the terms are those of a BETWEEN whose bounds are single numbers, with any sign. */
@@ -377,7 +370,7 @@ class Checker implements Rules<Term> {
       );
   }
 
-  #compareDecimals(operator: string, terms: readonly Term[], isCommon: boolean): void {
+  #compareDecimals(terms: readonly Term[], isCommon: boolean): void {
     const isKnown = (term: Term) =>
       NUMBER.test(term.type) || term.type === "string" || this.#isHole(term);
     if (this.#columns !== undefined) {
@@ -386,14 +379,23 @@ class Checker implements Rules<Term> {
         terms.every((term) => isSingle(term) || !isDecimal(term));
       const isRead = terms.every((term) => isKnown(term) && !term.isOpaque && term.type !== "real");
       if (!isCommon || !(isCast || isRead)) this.#distrust({ type: "numeric" });
-      else if (!isRead && terms.some(({ type }) => type === "inexact")) this.#distrust(terms[0]!);
       return;
     }
 
-    const isValue = (term: Term) =>
-      isDecimal(term) || (isKnown(term) && term.end - term.start <= 2);
-    if (operator === "IN" || !terms.every(isValue)) this.#distrust({ type: "numeric" });
-    else for (const term of terms) this.#key(term, SORT_KEYS.numeric!);
+    const isValue = (term: Term) => isKnown(term) && (term.type !== "real" || isSingle(term));
+    if (!terms.every(isValue)) return void this.#distrust({ type: "numeric" });
+    for (const term of terms) {
+      // A constant, with any sign, has the same key as a double.
+      if (term.end - term.start > 2) this.#toDecimal(term);
+      this.#key(term, SORT_KEYS.numeric!);
+    }
+  }
+
+  /** Makes a fraction exact, since it meets a decimal. */
+  #toDecimal(term: Term): void {
+    if (term.type !== "fraction") return;
+    if (term.makeExact === undefined) this.#distrust(term);
+    else term.makeExact();
   }
 
   #compareTimes(operator: string, terms: readonly Term[], isCommon: boolean): void {
@@ -468,8 +470,8 @@ class Checker implements Rules<Term> {
 
   /** Checks a value that becomes a text. */
   #print(term: Term): void {
-    if (PRINTED.test(term.type) && !term.hasOtherDigits) return;
-    this.#distrust(term, /^(?:numeric|computed|boolean|json)$/.test(term.type));
+    if (!isSpecial(term) || PRINTED.test(term.type)) return;
+    this.#distrust(term, term.type === "computed" || term.type === "json");
   }
 
   #choose(given: readonly Term[]): Omit<Term, keyof Span> {
@@ -492,21 +494,12 @@ class Checker implements Rules<Term> {
     }
 
     const common = widest(parts) ?? type;
-    const stranger = specials.find((term) =>
-      !NUMBER.test(term.type) || (isDecimal(term) && /^(?:real|inexact)$/.test(common))
-    );
+    const stranger = specials.find((term) => !NUMBER.test(term.type) || common === "real");
     if (stranger) return this.#distrust(stranger);
-    const fractions = parts.filter((term) => term.type === "fraction");
-    const isQuoted = (term: Term) => common === "numeric" && !this.#columns && term.text;
-    for (const term of fractions) if (isQuoted(term)) this.#wrap(term, "'", "'");
-    return {
-      type: common,
-      parts: common === "unknown" ? undefined : parts,
-      fit: (["whole", "binary"] as const).find((fit) =>
-        fractions.every((term) => term.fit === fit || term.fit === "whole")
-      ),
-      hasOtherDigits: parts.some((term) => term.hasOtherDigits && !isQuoted(term)),
-    };
+
+    const makeExact = () => parts.forEach((part) => this.#toDecimal(part));
+    if (common === "numeric" && !this.#columns) makeExact();
+    return { type: common, parts: common === "unknown" ? undefined : parts, makeExact };
   }
 
   #calculate(left: Term, operator: string, right: Term): Omit<Term, keyof Span> {
@@ -533,31 +526,38 @@ class Checker implements Rules<Term> {
     }
 
     const stranger = terms.find((term) => isSpecial(term) && !NUMBER.test(term.type));
-    if (stranger) return this.#distrust(stranger, !/seconds$|^member$/.test(stranger.type));
-    const type = widest(terms) ?? "integer";
-    if (terms.some(isDecimal)) {
-      const isRead = operator !== "%" && terms.every((term) => !term.isOpaque);
-      if (!this.#columns || !(isRead || type === "real")) {
-        return this.#distrust({ type: "numeric" });
-      }
-      return { type: type === "real" ? type : "computed" };
-    }
-    if (type !== "fraction") return { type, isFlat };
+    if (stranger) return this.#distrust(stranger, !isEpoch(stranger.type));
 
-    // SQLite's remainder drops the fractions.
-    if (operator === "%") return this.#distrust({ type });
-    const fits = terms.map((term) => term.type === "fraction" ? term.fit : "whole");
-    if (fits.includes(undefined)) return { type: "inexact" };
-    const fit = operator === "/" ? undefined : fits.includes("binary") ? "binary" : "whole";
-    return { type, fit, hasOtherDigits: true };
+    const type = terms.some((term) => term.type === "member") && !terms.some(isDecimal)
+      ? "unknown"
+      : widest(terms) ?? "integer";
+    const makeExact = operator === "%" ? undefined : () => {
+      const [name] = DECIMAL_OPERATORS.find(([, sign]) => sign === operator)!;
+      for (const term of terms) this.#toDecimal(term);
+      this.#edited[left.end] = ",";
+      this.#wrap(whole, `unistr(${name}(`, "))", true);
+    };
+    if (type === "real" || !terms.some(isDecimal)) return { type, isFlat, makeExact };
+
+    const isSettled = (term: Term) =>
+      this.#columns ? !term.isOpaque : term.type !== "unknown" || this.#isHole(term);
+    if (!makeExact || !terms.every(isSettled)) return this.#distrust({ type: "numeric" });
+    if (this.#columns) return { type: "computed" };
+    makeExact();
+    return { type: "numeric" };
   }
 
   /** A sign, an aggregate, or a function of numbers. */
-  #number(name: string, operands: readonly Term[]): Omit<Term, keyof Span> {
+  #number(name: string, operands: readonly Term[], span: Span): Omit<Term, keyof Span> {
     const [first, second] = operands as [Term, Term?];
-    const { type, fit, hasOtherDigits } = first;
-    const picks = /^(?:min|max|nullif)$/.test(name);
+    const { type } = first;
+    const makeExact = this.#findExactCall(name, operands, span);
     if (operands.some(isDecimal)) {
+      if (this.#columns === undefined && makeExact !== undefined) {
+        makeExact();
+        return { type: "numeric" };
+      }
+
       const isRead = this.#columns && !this.#isUnreadForm(name, operands) &&
         !operands.some((term) => term.isOpaque || term.type === "real");
       if (!isRead || /^(?:min|max|sum|avg)$/.test(name)) {
@@ -565,25 +565,40 @@ class Checker implements Rules<Term> {
       }
       return { type: name === "sign" ? "integer" : "computed" };
     }
-    if (picks && isTime(type) && type !== "interval" && type !== "clock") {
+    if (/^(?:min|max|nullif)$/.test(name) && isTime(type) && !/^(?:interval|clock)$/.test(type)) {
       return this.#choose(operands);
     }
-    const stranger = operands.find((term) => isSpecial(term) && !NUMBER.test(term.type));
-    if (stranger) return this.#distrust(stranger, stranger.type !== "member");
+    const stranger = operands.find(isSpecial);
+    if (stranger) return this.#distrust(stranger);
 
-    if (name === "nullif") this.#compare("=", operands);
     if (name === "sign") return { type: "integer" };
-    if (name === "avg" && type === "integer") return { type: "fraction", hasOtherDigits: true };
-    if (name === "round" && type === "real" && !second) {
-      // PostgreSQL rounds half of a double to the even number.
-      this.#distrust(first, false);
-      return WHOLE_DOUBLE;
-    }
-    if (name === "round" && type === "integer") return WHOLE_DOUBLE;
-    if (type !== "fraction") return { type: type === "string" ? "text" : type };
-    if (picks || /^(?:[-+]|abs)$/.test(name)) return { type, fit, hasOtherDigits };
-    if (name === "round" && !second) return WHOLE_DOUBLE;
-    return fit && name === "sum" ? { type, fit, hasOtherDigits: true } : { type: "inexact" };
+    if (type === "integer" && name === "round" && !second) return { type: "real" };
+    if (type === "integer" && (name === "avg" || name === "round")) return { type: "fraction" };
+    return { type: type === "string" ? "text" : type === "member" ? "unknown" : type, makeExact };
+  }
+
+  /** Returns the edit that makes a sign or a function exact for decimals, if there is one. */
+  #findExactCall(name: string, operands: readonly Term[], span: Span): (() => void) | undefined {
+    const [first, second] = operands as [Term, Term?];
+    const isExtreme = name === "min" || name === "max";
+    const isKnown = isExtreme || /^(?:[-+]|round|sum|avg)$/.test(name);
+    if (!isKnown || this.#words[span.start + 2] === "DISTINCT") return undefined;
+
+    const call: Term = { ...span, type: "numeric" };
+    return () => {
+      for (const term of operands) this.#toDecimal(term);
+      if (isExtreme) {
+        for (const term of operands) this.#wrap(term, "decimal_order(", ")", true);
+        this.#wrap(call, "without_key(", ")", true);
+      } else if (name === "-") {
+        this.#edited[span.start] = "0, ";
+        this.#wrap(call, "unistr(decimal_subtract(", "))", true);
+      } else if (name === "round") {
+        this.#edited[span.start] = "decimal_round";
+        if (second === undefined) this.#wrap(first, "", ", 0", true);
+        this.#wrap(call, "json_extract(", ", '$')", true);
+      } else this.#edited[span.start] = DECIMAL_AGGREGATES[name] ?? "";
+    };
   }
 
   #cast(term: Term, to: string): Omit<Term, keyof Span> {
@@ -592,20 +607,16 @@ class Checker implements Rules<Term> {
       this.#print(term);
       return { type: "text" };
     }
-    if (isTime(type) || type === "json") return this.#distrust(term, !isEpoch(type));
+    if (isTime(type) || type === "json") {
+      return this.#distrust(term, !isEpoch(type) || /^(?:DATE|TIME)/.test(to));
+    }
     if (/^(?:REAL|FLOAT8?|DOUBLE PRECISION)$/.test(to)) return { type: "real" };
     if (/^(?:INT|INTEGER|BIGINT)$/.test(to)) {
       // PostgreSQL rounds, where SQLite cuts.
       if (isDecimal(term)) this.#convert(term, "numeric", "bigint", !term.isOpaque);
-      else if (NUMBER.test(type) && type !== "integer" && term.fit !== "whole") {
-        this.#distrust(term, type !== "real");
-      }
       return { type: "integer" };
     }
-    if (/^(?:NUMERIC|DECIMAL)$/.test(to)) {
-      // A whole number stays an integer, which divides without a remainder.
-      return { type: isDecimal(term) ? "fraction" : "inexact", hasOtherDigits: true };
-    }
+    if (/^(?:NUMERIC|DECIMAL)$/.test(to)) return { type: "fraction" };
     if (/^BOOL/.test(to) && /^(?:boolean|member)$/.test(type)) return { type: "boolean" };
     const wanted = /^(?:(?<numeric>NUMERIC|DECIMAL)|(?<json>JSON)|(?<date>DATE|TIME|INTERVAL))/
       .exec(to)?.groups ?? {};
@@ -622,9 +633,8 @@ class Checker implements Rules<Term> {
     if (term.type === "clock" && isMoment(kind)) {
       if (kind === "date") this.#distrust(term);
       else this.#toKind(term, kind);
-    } else if (term.type === "member" || (term.type === "inexact" && kind !== "real")) {
-      this.#distrust(term, term.type === "inexact" && kind === "numeric");
-    } else if (kind === "date" && isMoment(term.type) && term.type !== kind) this.#distrust(term);
+    } else if (kind === "numeric") this.#toDecimal(term);
+    else if (kind === "date" && isMoment(term.type) && term.type !== kind) this.#distrust(term);
     else if (term.type === "string" && isTime(kind)) this.#toKind(term, kind);
   }
 
@@ -647,18 +657,25 @@ class Checker implements Rules<Term> {
       if (type === "member" && !this.#columns) this.#toText(term);
       else this.#print(term);
     } else if (kind === "integer" || kind === "bigint") {
-      if (type === "real") this.#distrust(term);
-      else if (type === "computed" ? !isFitted : type === "inexact") this.#distrust(term);
-      else if (type === "numeric" || (type === "fraction" && term.fit !== "whole")) {
-        this.#convert(term, "numeric", "bigint");
-      } else if (isSpecial(term) && !NUMBER.test(type)) this.#distrust(term, false);
+      // A constant is rounded alike in a query and in a default.
+      const isFraction = type === "fraction" &&
+        (text === "" ? !this.#columns : Number(text) % 1 !== 0);
+      if (isFraction && text === "") term.makeExact?.();
+      if (type === "numeric" || isFraction) this.#convert(term, "numeric", "bigint");
+      else if (type === "real" && !this.#columns) this.#convert(term, "real", "bigint");
+      else if (this.#hasStoredForm && text === "" && (type === "real" || type === "fraction")) {
+        this.#distrust({ type: "fraction" });
+      } else if (isSpecial(term) && !(type === "computed" && isFitted)) {
+        this.#distrust(term, type === "computed");
+      }
     } else if (kind === "numeric") {
-      if (scale === undefined && term.hasOtherDigits && !this.#columns && isSingle(term)) {
-        this.#wrap(term, "'", "'");
-      } else if (type === "inexact" ? !isFitted : isSpecial(term) && !NUMBER.test(type)) {
-        this.#distrust(term, type !== "member");
-      } else if (scale === undefined && term.hasOtherDigits) this.#distrust(term);
-      else if (type === "real") this.#distrust(term, false);
+      if (isSpecial(term) && !NUMBER.test(type)) this.#distrust(term);
+      else if (type === "real") this.#convert(term, "real", "numeric");
+      else if (type === "fraction" && text !== "") {
+        // A double would lose the digits of a constant such as 1.50.
+        if (scale === undefined && String(Number(text)) !== text) this.#wrap(term, "'", "'");
+      } else if (!this.#columns) this.#toDecimal(term);
+      else if (type === "fraction" && !isFitted) this.#distrust(term);
     } else if (kind === "json" ? isSpecial(term) && type !== kind : isTime(type)) {
       this.#distrust(term, false);
     }

@@ -1,5 +1,5 @@
 /**
- * Rewrites plain SQL, in a table's definition or a template, so that its days, times and intervals, which
+ * Rewrites plain SQL, in a table's definition, so that its days, times and intervals, which
  * SQLite stores as text, compare and calculate as PostgreSQL's do. What was right keeps its text.
  *
  * @module
@@ -9,11 +9,10 @@ import { intervalLength, writeInterval } from "../values/times.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 import { AFTER, ARITHMETIC, BEFORE, COMPARISON } from "./_definition_tokens.ts";
 import type { Columns, Definition, Rewritten } from "./_definition_tokens.ts";
-import { type OnDifference, reasonFor } from "./_differences.ts";
+import { reasonFor } from "./_differences.ts";
 import {
   ADDED_DAYS,
   DAY_NUMBER,
-  hasSeveralFormats,
   isEpoch,
   isShortLowerBound,
   isTemporal,
@@ -21,8 +20,6 @@ import {
   WHOLE_DAYS,
 } from "./_stored_forms.ts";
 
-const EQUALITY = /^(?:==?|<>|!=)$/;
-const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER)\b/i;
 const AS_TEXT = /* @__PURE__ */ reasonFor("timestamp");
 
 /** A column, a constant, or a sum of them. A string has no kind until it meets a column. */
@@ -47,8 +44,8 @@ function lengthOf(name: string): string {
 }
 
 /** One side of a comparison of values of a kind; `undefined` if it is something else. */
-function comparable(operand: Operand, kind: ValueKind, length = lengthOf): string | undefined {
-  if (operand.kind === kind) return kind === "interval" ? length(operand.text) : operand.text;
+function comparable(operand: Operand, kind: ValueKind): string | undefined {
+  if (operand.kind === kind) return kind === "interval" ? lengthOf(operand.text) : operand.text;
   const content = stringOf(operand.text);
   if (content === undefined) return undefined;
   if (kind !== "interval") return storedConstant(content, kind);
@@ -77,10 +74,8 @@ function calculated(left: Operand, operator: string, right: Operand): Operand | 
 class Rewriter {
   readonly #tokens: readonly string[];
   readonly #columns: Columns;
-  readonly #isQuery: boolean;
 
-  constructor(expression: string, columns: Columns, isQuery = false) {
-    this.#isQuery = isQuery;
+  constructor(expression: string, columns: Columns) {
     this.#tokens = tokensOf(expression);
     this.#columns = columns;
   }
@@ -150,24 +145,10 @@ class Rewriter {
     const kind = operands.map(({ kind }) => kind).find(isTemporal);
     if (kind === undefined || !this.#is(isList ? /^\)$/ : AFTER, next)) return undefined;
 
-    const length = this.#isQuery ? (value: string) => `interval_key(${value})` : lengthOf;
-    const texts = operands.map((operand) => comparable(operand, kind, length));
+    const texts = operands.map((operand) => comparable(operand, kind));
     if (texts.includes(undefined)) return undefined;
     const bound = stringOf(operands[1]!.text);
     if (bound !== undefined && isShortLowerBound(word, bound, kind)) texts[1] = operands[1]!.text;
-    // Plain SQL may have stored rows in the constant's form, which a rewritten one would misplace.
-    const isRewritten = texts.some((text, at) => text !== operands[at]!.text);
-    if (this.#isQuery && isRewritten && hasSeveralFormats(kind)) {
-      if (left.kind === kind && (isList || EQUALITY.test(word))) {
-        const constants = operands.slice(1).map(({ text }) => text).filter(stringOf);
-        const isNegated = at > left.end || word === "<>" || word === "!=";
-        const list = [...texts.slice(1), ...constants].join(", ");
-        const text = `${left.text} ${isNegated ? "NOT IN" : "IN"} (${list})`;
-        return { text, end: next + Number(isList) };
-      }
-      // A short time sorts just before its whole form, so a bound fits both.
-      if (kind !== "time" || EQUALITY.test(word)) return undefined;
-    }
 
     const [first, ...others] = texts;
     const operator = writeTokens(this.#tokens.slice(left.end, at + 1));
@@ -188,26 +169,6 @@ class Rewriter {
       return kind === "interval" || isOtherKind || this.#is(/^'/, at + 2 * side);
     });
   }
-}
-
-/** Translates the texts of a template whose values have these kinds. Each value keeps its place. */
-export function timeTemplate(
-  strings: readonly string[],
-  kinds: readonly (ValueKind | undefined)[],
-  onDifference: OnDifference,
-): readonly string[] {
-  // No SQL has a NUL, so these names stand for the values.
-  const columns = new Map(kinds.flatMap((kind, at) => kind ? [[`\0${at}`, { kind }]] : []));
-  const expression = strings.map((text, at) => at === 0 ? text : `"\0${at - 1}"${text}`).join("");
-
-  const text = new Rewriter(expression, columns, true).rewrite();
-  // Other programs could not write to a table whose definition has a function of ours.
-  const isUsable = text !== undefined &&
-    !(CHANGES_SCHEMA.test(expression) && text.includes("interval_key"));
-  if (!isUsable) onDifference(`\`${strings.join("…").slice(0, 200)}\``, AS_TEXT);
-  if (!isUsable || text === writeTokens(tokensOf(expression))) return strings;
-  const texts = ` ${text} `.split(/"\0\d+"/);
-  return texts.length === strings.length ? texts : strings;
 }
 
 /** Translates the days, times and intervals of a check, or of an expression whose value a column stores. */

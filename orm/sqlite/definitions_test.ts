@@ -255,7 +255,7 @@ ifAllowed.test("SQLite refuses by name what it cannot compute", async () => {
     label: orm.text().generatedAs(orm.cast(orm.identifier("at").reads("instant"), "text")),
   });
   const prices = table("prices", { price: money() });
-  const between = orm.sql<boolean>`${prices.price} BETWEEN 1 + 1 AND 20`;
+  const between = orm.sql<boolean>`${prices.price} BETWEEN sqrt(4) AND 20`;
 
   for (const workers of [0, 1]) {
     await using db = orm.memory({ workers });

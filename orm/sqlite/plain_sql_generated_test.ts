@@ -3,12 +3,13 @@ import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { RefusalCounter } from "../../_internal/testing/refusals.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { PLAIN_KIND } from "../columns/bare_names.ts";
 import { memory, postgres, raw } from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { fill, isRefusal, outcomeOf, POSITIONS, TYPES } from "../testdata/plain_expressions.ts";
 
 const EXPRESSIONS_PER_SEED = 120;
-const REFUSED_PERCENT = 55.9;
+const REFUSED_PERCENT = 51.7;
 /** Among fewer expressions of fresh seeds, the share may be missed by chance. */
 const MIN_SAMPLE = 1_000;
 const MIN_AGREED_SHARE = 1 / 3;
@@ -18,10 +19,9 @@ const OPERATORS = /^(?:[-+*/%=]|[<>]=?|<>|\|\||->>?)$/;
 const OTHER_FUNCTIONS = ["random", "substr", "substring"];
 const CAST_NAMES = { int8: "bigint", int4: "integer", float8: "double precision", bool: "boolean" };
 const CONDITIONS = ["where", "check", "checkTemplate"];
-/** A statement of its own is SQLite's SQL, unless it has a column of decimals, times or JSON. */
+/** The types that SQLite stores in forms of our own, and their columns. All other SQL is SQLite's. */
+const STORED_FORMS = ["numeric", "date", "timestamptz", "time", "interval", "jsonb"];
 const SPECIAL_COLUMN = /\$(?![qsf]\b|ok\b|id\b)/;
-/** Whether SQL has a decimal, a time or JSON: the option promises nothing about texts and integers. */
-const TOUCHES = /\$(?![qsf]\b|ok\b)|\d\.\d|CURRENT|AS (?!text|bool|double|bigint|integer)/;
 
 const CATALOG = `
   SELECT 'operator' AS form, oprname::text AS name, oprresult AS result,
@@ -74,6 +74,7 @@ async function formsOf(server, lite) {
   return forms;
 }
 
+/** Draws an expression; `undefined` if one of its operations has no operand in a stored form. */
 function drawExpression(pick, forms, type, depth, hasColumns) {
   const { columns, constants } = TYPES[type];
   if (depth === 0) {
@@ -82,7 +83,8 @@ function drawExpression(pick, forms, type, depth, hasColumns) {
   }
 
   const { operands, write } = pick(forms.filter(({ result }) => result === type));
-  return write(...operands.map((operand) => {
+  let hasStoredForm = false;
+  const texts = operands.map((operand) => {
     // PostgreSQL takes an integer for a decimal, and a decimal for a double.
     const given = pick([
       operand,
@@ -90,8 +92,12 @@ function drawExpression(pick, forms, type, depth, hasColumns) {
       { numeric: "int8", float8: "numeric" }[operand] ?? operand,
     ]);
     const inner = drawExpression(pick, forms, given, pick([0, depth - 1]), hasColumns);
+    if (inner === undefined) return undefined;
+
+    hasStoredForm ||= STORED_FORMS.includes(given) && (!hasColumns || SPECIAL_COLUMN.test(inner));
     return /^\S+$|^\w+\([^()]*\)$|^CASE .* END$/.test(inner) ? inner : `(${inner})`;
-  }));
+  });
+  return hasStoredForm && !texts.includes(undefined) ? write(...texts) : undefined;
 }
 
 /** Compares the expressions of a seed, and returns their descriptions by verdict. */
@@ -105,7 +111,9 @@ async function compareExpressions(seed, { lite, server, forms, refusals }) {
     const text = drawExpression(pick, forms, type, pick([1, 1, 2, 2, 3]), position !== "default");
     const isStored = ["set", "generated", "default"].includes(position);
     const target = isStored ? pick(TYPES[type].targets) : TYPES[type].targets[0];
-    if (!(position === "statement" ? SPECIAL_COLUMN : TOUCHES).test(text)) continue;
+    // `date()` of a constant is SQLite's own function, on no column.
+    if (text === undefined || /\bdate\(+'/.test(text)) continue;
+    if (position === "default" && PLAIN_KIND.test(target().definition.kind)) continue;
 
     const theirs = await outcomeOf(() => run(server, text, target));
     if (theirs.error !== undefined) continue;
@@ -122,7 +130,7 @@ async function compareExpressions(seed, { lite, server, forms, refusals }) {
 }
 
 postgresTest(
-  "Random plain SQL gives PostgreSQL's result on SQLite, or is refused by name (seeded)",
+  "Random plain SQL on decimals, times and JSON gives PostgreSQL's result on SQLite, or is refused by name (seeded)",
   async () => {
     await using lite = memory();
     await using server = postgres(await cluster.createDatabase(), { prepare: false });

@@ -35,6 +35,22 @@ const SAME = [
   ["set", "$p", integer, [10, 10, -100, null]],
   ["set", "$q * 1.5", integer, [5, 11, -3, null]],
   ["set", "coalesce($iv, '1 hour')", interval, ["PT1H30M", "P1M", "PT10H", "PT1H"]],
+  ["set", "coalesce($p, 0) + coalesce($r, 0)", money, ["10.18", "10.14", "-99.00", "0.00"]],
+  ["set", "$p * (1 + 0.1 * $q)", money, ["13.13", "16.92", "-80.00", null]],
+  ["set", "$q * 1.005", money, ["3.02", "7.04", "-2.01", null]],
+  ["set", "$q * 0.19", integer, [1, 1, 0, null]],
+  ["set", "$q * $f", integer, [8, -4, 0, null]],
+  ["set", "CASE WHEN $q > 5 THEN 1.50 ELSE 2.00 END", numeric, ["2.00", "1.50", "2.00", "2.00"]],
+  ["select", "$p * $q", numeric, ["30.30", "69.65", "200.00", null]],
+  ["select", "round(-$p / 3, 1)", numeric, ["-3.4", "-3.3", "33.3", null]],
+  ["select", "sum(CASE WHEN $q > 0 THEN $p ELSE 0 END) OVER ()", numeric, Array(4).fill("20.05")],
+  ["select", "max($p) OVER ()", numeric, Array(4).fill("10.10")],
+  ["where", "$p * 3 = 30.3", boolean, [1]],
+  ["where", "$p IN (10.1, 7)", boolean, [1]],
+  ["orderBy", "$p DESC NULLS LAST", money, [1, 2, 3, 4]],
+  ["orderBy", "coalesce($p, 0) desc", money, [1, 2, 4, 3]],
+  ["orderBy", "$q nulls first", integer, [4, 3, 1, 2]],
+  ["orderBy", "$ok DESC NULLS LAST, $q ASC", integer, [3, 1, 2, 4]],
   ["generated", "$p / nullif($q, 0)", money, ["3.37", "1.42", "50.00", null]],
   ["generated", "($e - $d) * $p", money, ["303.00", "0.00", "-36700.00", null]],
   ["generated", "$p BETWEEN -10 AND +10", boolean, [false, true, false, null]],
@@ -151,10 +167,56 @@ Deno.test("SQLite refuses a list of sort keys, and a window's max() without a ki
   await assertRejects(() => db.select({ v }).from(base).find(), DatabaseError, "reads()");
 });
 
+/** Position, SQL, the column that takes its value, and SQLite's own result. */
+const AS_WRITTEN = [
+  ["select", "100.0 * sum($q) OVER () / count(*) OVER ()", orm.real, Array(4).fill(200)],
+  ["select", "$q * 1.2", orm.real, [3.6, 8.4, -2.4, null]],
+  ["select", "CAST($q * 1.5 AS integer)", integer, [4, 10, -3, null]],
+  ["select", "CAST($ok AS text)", text, ["1", "0", "1", null]],
+  ["select", "$j ->> 's'", text, ["x", "y", "10", null]],
+  ["select", "lower('ÉMILE') || $q", text, ["Émile3", "Émile7", "Émile-2", null]],
+  ["where", "$j ->> 'a' > 9", boolean, [1, 3]],
+  ["where", "$j ->> 's' LIKE 'X'", boolean, [1]],
+  ["where", "lower($s || 'A') LIKE '7a%'", boolean, [2]],
+  ["where", "$p > 10 AND $q * 0.5 < 2", boolean, [1]],
+  ["check", "$s || 'a' LIKE '%A'", boolean, [1, 1, 1, 1]],
+  ["generated", "round($q * 0.145)", integer, [0, 1, 0, null]],
+];
+
+Deno.test("Plain SQL on other values runs as it is written", async () => {
+  await using db = orm.memory();
+  await fill(db);
+  for (const [position, expression, target, expected] of AS_WRITTEN) {
+    const { text } = await outcomeOf(() => POSITIONS[position](db, expression, target));
+    assertEquals(text, JSON.stringify(expected), `${position}: ${expression}`);
+  }
+});
+
+databaseTest("An array in a template is a list for IN, ANY and ALL", async (db) => {
+  await fill(db);
+  const { id, p, s, ts } = base;
+  const many = Array.from({ length: 70_000 }, (_item, at) => at + 3);
+  const cases = [
+    ["IN", sql`${id} in ${[1, 3]}`, [1, 3]],
+    ["parentheses", sql`${id} NOT IN (${[1, 3]}) AND ${id} > ${2}`, [4]],
+    ["empty", sql`${id} IN ${[]}`, []],
+    ["empty, negated", sql`${id} NOT IN ${[]}`, [1, 2, 3, 4]],
+    ["ANY", sql`id = ANY(${[2, 4]})`, [2, 4]],
+    ["ANY with a cast", sql`id = any(${[2]}::int[])`, [2]],
+    ["ALL", sql`${s} <> ALL(${["7"]})`, [1, 3]],
+    ["more values than parameters", sql`${id} = ANY(${many})`, [3, 4]],
+    ["decimals", sql`${p} = ANY(${["10.1", "-100"]})`, [1, 3]],
+    ["times", sql`${ts} IN ${[new Date("2024-02-29")]}`, [2]],
+  ];
+  for (const [name, condition, expected] of cases) {
+    assertEquals(await idsOf(ids(db).where(condition).orderBy(id)), expected, name);
+  }
+  await assertRejects(() => ids(db).where(sql`${id} = ${[1]}`).find(), DatabaseError, "array");
+});
+
 const DEFINED = ["generated", "check", "checkTemplate"];
 /** Positions, SQL, the column that takes its value, and the advice of the refusal. */
 const REFUSED = [
-  [["set"], "coalesce($p, 0) + coalesce($r, 0)", money, "add()"],
   [["generated"], "CASE $p WHEN 10.1 THEN 'a' END", text, "gt()"],
   [["set", "generated"], "nullif($p, 10.1)", numeric, "decimals"],
   [DEFINED, "$p IS DISTINCT FROM 10.1", boolean, "gt()"],
@@ -165,12 +227,6 @@ const REFUSED = [
   [DEFINED, "$j -> 'a' > '9'", boolean, "jsonGet()"],
   [DEFINED, "$j -> 'n' = '1.50'", boolean, "jsonGet()"],
   [["set", "generated"], "$j - 'a'", json, "jsonGet()"],
-  [["where"], "$j ->> 's' LIKE 'X'", boolean, "jsonText()"],
-  [DEFINED, "$j ->> 's' LIKE 'X'", boolean, "like()"],
-  [["where", ...DEFINED], "$s LIKE 'INV-%'", boolean, "like()"],
-  [["set"], "$q * 1.005", money, "multiply()"],
-  [["where", ...DEFINED], "$q * 0.1 = 0.3", boolean, "multiply()"],
-  [["set", "generated"], "CAST($q * 1.5 AS integer)", integer, "round()"],
   [["generated"], "0 / 1.19 - (1.055 - $q)", money, "doubles"],
   [["generated"], "coalesce('2024-02-29', CURRENT_DATE)", date, "the clock"],
   [["generated"], "$p", integer, "cast()"],
@@ -178,24 +234,18 @@ const REFUSED = [
   [["generated"], "round($p, $q)", numeric, "add()"],
   [["generated"], "round(2.0, 3 - 1)", numeric, "round()"],
   [["statement"], "'{}' - CAST($d AS text)", json, "jsonGet()"],
-  [["generated"], "$q * 1.5", integer, "round()"],
-  [["set", "generated"], "round($q * 0.145)", integer, "round()"],
-  [["set", "generated"], "$q * 0.19", integer, "round()"],
   [["set", "generated"], "CAST($q AS decimal) / 2", money, "cast()"],
   [["set"], "CAST($q AS numeric) / 2", numeric, "cast()"],
   [["set", "generated"], "CAST($p AS numeric(10,1))", numeric, "cast()"],
   [["set"], "CAST($d AS timestamp)", timestamp, "cast()"],
   [["set"], "CAST($ts AS time)", orm.time, "cast()"],
   [["set"], "CAST($ts AS date)", date, "cast()"],
-  [["set", "generated"], "CAST($ok AS text)", text, "cast()"],
   [["generated"], "'EUR ' || ($p * 2)", text, "cast()"],
   [["generated"], "CAST($p * $q AS text)", text, "cast()"],
   [["generated"], "coalesce($iv, '1 hour')", interval, "as text"],
-  [["set", "generated"], "CASE WHEN $q > 5 THEN 1.50 ELSE 2.00 END", numeric, "decimals"],
-  [["select"], "sum(CASE WHEN $q > 0 THEN $p ELSE 0 END)", numeric, "sum()"],
   ...["sum", "avg", "min", "max"].map((name) => [["select"], `${name}($iv)`, interval, "sum()"]),
   [["check", "checkTemplate"], "$ts <= CURRENT_TIMESTAMP", boolean, "now()"],
-  [["default"], "0.1 + 0.2", numeric, "multiply()"],
+  [["default"], "0.1 + 0.2", numeric, "calculate with decimals"],
 ];
 
 Deno.test("Plain SQL that would differ is refused, with advice", async () => {
@@ -232,7 +282,7 @@ Deno.test("A check is read through the builders around its plain SQL", async () 
     );
 
   await create("right", orm.and(sql`p > ${0}`, sql`d > ${"2020-01-01"}`));
-  for (const wrong of [orm.not(raw("p IS DISTINCT FROM 10")), orm.gt(sql`j ->> 'a'`, "5")]) {
+  for (const wrong of [orm.not(raw("p IS DISTINCT FROM 10")), orm.not(sql`j -> 'a' > '5'`)]) {
     await assertRejects(() => create("wrong", wrong), DatabaseError, "the check c of wrong");
   }
 });

@@ -11,6 +11,8 @@ import { tokensOf } from "../sql_text/sql_tokens.ts";
 import { isDated, readInstant, writeDay, writeInterval, writeTime } from "../values/times.ts";
 import { lookUpNames, mayNameSpecial, PLAIN_KIND } from "../columns/bare_names.ts";
 import { CASE_WORDS, type TemplateParts, withUnicodeCase } from "../expressions/plain_case.ts";
+import { withLists } from "../expressions/plain_lists.ts";
+import { type Order, readOrder } from "../expressions/order.ts";
 import { Column } from "../column.ts";
 import type { Dialect, Wrapping } from "../dialect.ts";
 import type { ValueKind } from "../values/value_kind.ts";
@@ -28,13 +30,14 @@ import {
   checkPlainSql,
   HOLE,
   JSON_TEXT,
+  ORDINARY,
   type Setting,
   SORT_KEYS,
   type Verdict,
 } from "./_plain_checker.ts";
 
-/** The texts that need a check even if no value does. */
-const CHECKED_TEXT = /\d\.|\.\d|\de|\|\||->|CAST|CURRENT_|LIKE|'now'|date\(/i;
+/** Fractions, casts and times, which need a check where the template meets a column. */
+const CHECKED_TEXT = /\d\.|\.\d|\de|CAST|CURRENT_|'now'|date\(/i;
 const HOLES = /* @__PURE__ */ withoutGroups(HOLE);
 const AS_IT_IS: Wrapping = ["", ""];
 const ONE_KEY_EACH = "it sorts by the stored texts; give orderBy() each key by itself";
@@ -60,7 +63,7 @@ function exampleOf(content: string): string {
   const interval = /^-?P[-\dT]|^\d+ [a-z]/.test(content) && writeInterval(content);
   if (interval) return interval === content ? "P1D" : "PT90M";
   if (JSON_TEXT.test(content)) return "1";
-  if (!/^\d/.test(content)) return /[a-z\\]/i.test(content) ? "a" : "%";
+  if (!/^\d/.test(content)) return "a";
   if (writeDay(content)) return "2000-01-01";
   if (writeTime(content)) return writeTime(content) === content ? "00:00:00" : "00:00:00.0";
   if (!readInstant(content)) return "a";
@@ -133,7 +136,6 @@ function placed(
   before: string,
   after: string,
 ): Wrapping | undefined {
-  if (type === "member" || type === "inexact") return undefined;
   const key = SORT_KEYS[type!];
   const asText: Wrapping = type === "numeric" && isChoice ? ["CAST(", " AS TEXT)"] : AS_IT_IS;
   if (/^(?:ASC|DESC)\b/.test(after)) {
@@ -143,9 +145,8 @@ function placed(
 
   const isField = /(?:^|SELECT|DISTINCT|RETURNING|,)$/.test(before) &&
     /^(?:AS\b|FROM\b|,|$)/.test(after);
-  if (isField) return /^(?:numeric|interval|date|time)$/.test(type!) ? asText : undefined;
-  if (key !== undefined) return undefined;
-  return /^(?:fraction|date)$/.test(type!) ? AS_IT_IS : undefined;
+  if (isField) return /^(?:numeric|interval|date|time|clock)$/.test(type!) ? asText : undefined;
+  return type === "date" ? AS_IT_IS : undefined;
 }
 
 /** Plain SQL, which keeps its parts so that it can be checked again where it is used. */
@@ -155,6 +156,7 @@ class Template<T = unknown> extends Sql<T> {
   /** Its chunks without any edit. */
   readonly #written: readonly SqlChunk[];
   readonly #needsCheck: boolean;
+  #order: Order | undefined;
 
   private constructor(
     chunks: readonly SqlChunk[],
@@ -171,7 +173,7 @@ class Template<T = unknown> extends Sql<T> {
   }
 
   static of<T>(strings: readonly string[], values: readonly unknown[]): Sql<T> {
-    const given = { strings, values };
+    const given = values.some(Array.isArray) ? withLists({ strings, values }) : { strings, values };
     const hasCase = Array.isArray(strings) && strings.some((text) => CASE_WORDS.test(text));
     const tag = (argument: TemplateParts) => Template.of(argument.strings, argument.values);
     return Template.#make(hasCase ? withUnicodeCase(given, tag) : given);
@@ -223,6 +225,19 @@ class Template<T = unknown> extends Sql<T> {
     return this.#needsCheck
       ? this.#checked({ target: { kind }, use: "read" }, kind)
       : super.reads(kind);
+  }
+
+  /** The order that it stands for, if it ends in a direction or a place for NULL. */
+  findOrder(): Order | undefined {
+    if (this.#order !== undefined) return this.#order;
+
+    const pieces: Sql[] = [];
+    this.#order = readOrder(this.flatten(pieces), (text) => {
+      const texts = text.split(HOLES);
+      const isOnePiece = pieces.length === 1 && texts.join("").trim() === "";
+      return isOnePiece ? pieces[0]! : Template.#make({ strings: texts, values: pieces });
+    });
+    return this.#order;
   }
 
   /** Adapts it to the expression that it is compared with, or stored in. */
@@ -300,8 +315,7 @@ class Template<T = unknown> extends Sql<T> {
       if (extreme) refuse(reasonFor(extreme.kind!));
 
       const isList = type === undefined && pieces.some(({ kind }) => kind! in SORT_KEYS);
-      const isPlaced = setting.target === undefined && type !== undefined &&
-        !/^(?:integer|real|text|boolean|blob|string|null|unknown)$/.test(type);
+      const isPlaced = setting.target === undefined && type !== undefined && !ORDINARY.test(type);
       if (!isPlaced && !isList) return "";
 
       const start = at - side * (body.length + 1);
@@ -373,8 +387,8 @@ const makeTemplate = /* @__PURE__ */ prepareTag();
  *
  * SQLite stores decimals, times and JSON as text. Where that may change the result, the SQL is
  * corrected, or fails with `bad_query`. A bare name is looked up in the tables of the query. A whole
- * statement is SQLite's own SQL, except for each `${table.column}` in it. On both databases, `lower()`
- * and `upper()` cover all letters.
+ * statement is SQLite's own SQL, except for each `${table.column}` in it. All other SQL runs as
+ * it is written. An array stands for a list after `IN`, and in `= ANY(…)` and `<> ALL(…)`.
  *
  * @example
  * ```ts

@@ -18,7 +18,6 @@ import { DatabaseError } from "../errors.ts";
 import { conversionSql } from "./convert_kind.ts";
 import { kindComment, KINDS_VERSIONS, kindsMark } from "./sqlite_kinds.ts";
 import { ForeignValues } from "./foreign_values.ts";
-import { timeTemplate } from "./_plain_times.ts";
 import { compareDecimals } from "./_decimal_template.ts";
 import { refuseDifference } from "./_differences.ts";
 import { createTables } from "./_create_tables.ts";
@@ -157,7 +156,7 @@ export const sqliteDialect: Dialect = {
   begin: ({ readOnly }) => readOnly ? "PRAGMA query_only = ON; BEGIN" : "BEGIN IMMEDIATE",
   allowWrites: "PRAGMA query_only = OFF",
   explain: "EXPLAIN QUERY PLAN",
-  createTables: (models) => createTables(sqliteDialect, models),
+  createTables: (models, options) => createTables(sqliteDialect, models, options),
   placeholder: () => "?",
   storedValueChecks: (database) => ForeignValues.of(database),
   fromText: (
@@ -171,7 +170,6 @@ export const sqliteDialect: Dialect = {
   kindComment: (definition, type) => kindComment(definition.kind, definition, type),
   decimalTemplate: (strings, isDecimal) =>
     compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!, refuseDifference),
-  timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, refuseDifference),
   kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
   onDifference: refuseDifference,

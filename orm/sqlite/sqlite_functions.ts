@@ -83,7 +83,7 @@ export function addFunctions(database: DatabaseSync): void {
       (x, y) =>
         x === null || y === null
           ? null
-          : calculateDecimals(String(x), operator, String(y)) ?? FAILURE,
+          : calculateDecimals(withoutKey(String(x)), operator, withoutKey(String(y))) ?? FAILURE,
     );
   }
   functions.function(
@@ -174,6 +174,14 @@ export function addFunctions(database: DatabaseSync): void {
     inverse: (state, x) => addInterval(state as IntervalSum, x, -1),
     result: (state) => writeSum(state as IntervalSum),
   });
+}
+
+/** The names of the functions that {@linkcode addFunctions} adds. */
+export function listFunctions(): string[] {
+  const names: string[] = [];
+  const note = (name: string) => void names.push(name);
+  addFunctions({ function: note, aggregate: note } as unknown as DatabaseSync);
+  return names;
 }
 
 /** The result of `interval_sum()` if a value is infinite or damaged, which the dialect refuses to read. */

@@ -144,11 +144,6 @@ export const cases = onDatabases([
       }).returning().find();
     },
     result: ["a"],
-    difference: {
-      kind: "open",
-      reason: "`onConflict()` takes only columns. To ignore duplicates, name none.",
-      error: /Cannot read properties of undefined/,
-    },
   },
   {
     task: "Create a view and read it",

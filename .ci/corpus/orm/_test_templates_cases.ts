@@ -9,18 +9,6 @@ import { posts, products, users } from "./_test_tables.ts";
 export { setUp } from "./_test_databases.ts";
 export { skipReason } from "./_test_postgres.ts";
 
-const FRACTION = {
-  kind: "open",
-  reason:
-    "Arithmetic with a fraction in plain SQL is refused. Use `multiply()`, `divide()` and `round()`.",
-  error: /as PostgreSQL does: it calculates with doubles/,
-};
-const LIKE = {
-  kind: "open",
-  reason: "`LIKE` in plain SQL is refused. Use `like()` or `ilike()`.",
-  error: /its LIKE ignores case/,
-};
-
 /** PostgreSQL returns a decimal as a string, and SQLite as a number. */
 const toNumbers = (rows) => rows.map(({ n }) => Number(n));
 
@@ -37,7 +25,6 @@ export const cases = onDatabases([
         toNumbers,
       ),
     result: [750],
-    onSqlite: FRACTION,
   },
   {
     task: "Multiply an integer by a fraction in a template",
@@ -51,7 +38,6 @@ export const cases = onDatabases([
         toNumbers,
       ),
     result: [6, 12],
-    onSqlite: FRACTION,
   },
   {
     task: "Search with `lower()` and `LIKE` in a template",
@@ -61,7 +47,6 @@ export const cases = onDatabases([
     ours: (db) =>
       db.select().from(products).where(sql`lower(${products.name}) like ${"te%"}`).count(),
     result: 1,
-    onSqlite: LIKE,
   },
   {
     task: "Match a constant pattern in a template",
@@ -71,7 +56,6 @@ export const cases = onDatabases([
     ours: (db) =>
       db.select().from(products).where(sql`lower(${products.url}) LIKE 'mailto:%'`).count(),
     result: 1,
-    onSqlite: LIKE,
   },
   {
     task: "Compare a number in JSON with `->>`",
@@ -80,11 +64,6 @@ export const cases = onDatabases([
     theirs: ({ db, products }) => db.$count(products, drizzle.sql`${products.meta} ->> 'size' > 2`),
     ours: (db) => db.select().from(products).where(sql`${products.meta} ->> 'size' > 2`).count(),
     result: 1,
-    difference: {
-      kind: "open",
-      reason: "Comparing the result of `->>` with a number is refused. Use `jsonNumber()`.",
-      error: /its ->> gives numbers/,
-    },
   },
   {
     task: "Check a column with `LIKE`",
@@ -106,7 +85,6 @@ export const cases = onDatabases([
       return [await insert("https://a.example"), await insert("ftp://a.example")];
     },
     result: [true, false],
-    onSqlite: LIKE,
   },
   {
     task: "Compare a text in JSON with `->>`",
@@ -146,11 +124,6 @@ export const cases = onDatabases([
         eq(products.id, 1),
       ).find().then(toNumbers),
     result: [86.25],
-    onSqlite: {
-      kind: "open",
-      reason: "Plain arithmetic on a `numeric()` column is refused. Use `multiply()`.",
-      error: /it compares decimals as text/,
-    },
   },
   {
     task: "Compare a price in a template",
@@ -178,11 +151,38 @@ export const cases = onDatabases([
     theirs: ({ db, users }) => db.$count(users, drizzle.sql`${users.id} in ${[1, 3]}`),
     ours: (db) => db.select().from(users).where(sql`${users.id} in ${[1, 3]}`).count(),
     result: 2,
-    difference: {
-      kind: "open",
-      reason: "A template refuses an array. Use `inArray()` or `join()`.",
-      error: /type array as a parameter/,
-    },
+  },
+  {
+    task: "Pass a list to `= ANY()` in a template",
+    peer: "Kysely",
+    only: "PostgreSQL",
+    theirs: async (db) =>
+      (await kysely.sql`select name from users where id = any(${[1, 3]}) order by id`.execute(db))
+        .rows,
+    ours: (db) => db.query(sql`select name from users where id = any(${[1, 3]}) order by id`),
+    result: ["Ada", "Grace"],
+  },
+  {
+    task: "Sum prices in a template",
+    peer: "Drizzle",
+    theirs: ({ db, products }) =>
+      db.select({ n: drizzle.sql`sum(${products.price} * ${products.qty})` }).from(products)
+        .where(drizzle.eq(products.id, 1)).then(toNumbers),
+    ours: (db) =>
+      db.select({ n: sql`sum(${products.price} * ${products.qty})` }).from(products)
+        .where(eq(products.id, 1)).find().then(toNumbers),
+    result: [86.25],
+  },
+  {
+    task: "Select a member of JSON with `->>`",
+    peer: "Drizzle",
+    theirs: ({ db, products }) =>
+      db.selectDistinct({ color: drizzle.sql`${products.meta} ->> 'color'` }).from(products)
+        .where(drizzle.sql`${products.meta} ->> 'color' like 'gr%'`),
+    ours: (db) =>
+      db.select({ color: sql`${products.meta} ->> 'color'` }).from(products).distinct()
+        .where(sql`${products.meta} ->> 'color' like 'gr%'`).find(),
+    result: ["green"],
   },
   {
     task: "Join values in a template",
@@ -217,12 +217,6 @@ export const cases = onDatabases([
     ours: (db) =>
       db.select({ id: users.id }).from(users).orderBy(sql`${users.age} desc nulls first`).find(),
     result: [3, 2, 1],
-    difference: {
-      kind: "open",
-      reason:
-        "`orderBy()` adds `ASC` to a template, which gives a syntax error. Use `desc(column).nullsFirst()`.",
-      error: /near "ASC"/,
-    },
   },
   {
     task: "Sort by a template with a direction",
@@ -236,11 +230,6 @@ export const cases = onDatabases([
         sql`${users.age} desc`,
       ).find(),
     result: [2, 1],
-    difference: {
-      kind: "open",
-      reason: "`orderBy()` adds `ASC` to a template, which gives a syntax error. Use `desc()`.",
-      error: /near "ASC"/,
-    },
   },
   {
     task: "Group and filter groups with templates",

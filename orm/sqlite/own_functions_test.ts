@@ -1,0 +1,46 @@
+// @ts-nocheck Models are made at run time.
+import { assertEquals, assertRejects } from "@std/assert";
+import * as orm from "../mod.ts";
+import { DatabaseError, raw, sql, table, text } from "../mod.ts";
+
+const { a, j } = table("t", { a: text(), j: orm.json() });
+const modelWith = (b) => table("t", { a: text(), j: orm.json(), b });
+
+const REFUSED = [
+  ["a check", text().check(orm.eq(a, orm.lower(a))), "{ unicode: false }"],
+  ["a stored column", text().generatedAs(orm.lower(a), { stored: true }), "{ unicode: false }"],
+  ["a virtual column", text().generatedAs(orm.upper(a)), "{ unicode: false }"],
+  ["ilike()", text().check(orm.ilike(a, "x%")), "{ unicode: false }"],
+  ["a computed pattern", text().check(orm.like(a, a)), "plain SQL"],
+  ["jsonContains()", text().check(orm.jsonContains(j, { n: 1 })), "plain SQL"],
+];
+
+for (const [name, column, remedy] of REFUSED) {
+  Deno.test(`A new table cannot need a function of ours: ${name}`, async () => {
+    await using db = orm.memory();
+    const model = modelWith(column);
+    await assertRejects(() => db.createTables(model), DatabaseError, remedy);
+    await assertRejects(() => orm.generateMigration([], [model], "start"), DatabaseError, remedy);
+    await assertRejects(() => orm.pushSchema(db, [model]), DatabaseError, remedy);
+  });
+}
+
+Deno.test("A table that has a function of ours opens, and migrates to SQLite's own", async () => {
+  const up = `CREATE TABLE "t" ("a" TEXT, "j" TEXT,
+    "b" TEXT GENERATED ALWAYS AS (unicode_lower("a")) STORED);`;
+  const history = [{ name: "0001_start", up, down: "" }];
+  const generated = (expression) => modelWith(text().generatedAs(expression, { stored: true }));
+  const [before, after] = [generated(orm.lower(a)), generated(sql`lower(${a})`)];
+  await using db = orm.memory();
+  await orm.migrateUp(db, history);
+  await db.insert(before).values({ a: "JÖRG" }).run();
+  assertEquals(await orm.generateMigration(history, [before], "none"), undefined);
+  assertEquals((await orm.checkSchema(db, [before])).statements, []);
+
+  history.push(await orm.generateMigration(history, [after], "own"));
+  await orm.migrateUp(db, history);
+  assertEquals(await db.query(raw("SELECT a, b FROM t")), [{ a: "JÖRG", b: "jÖrg" }]);
+
+  await orm.migrateDown(db, history);
+  assertEquals(await db.query(raw("SELECT a, b FROM t")), [{ a: "JÖRG", b: "jörg" }]);
+});
