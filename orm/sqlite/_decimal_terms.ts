@@ -11,7 +11,7 @@ import {
   finestScale,
   rounded,
 } from "./_exact_decimals.ts";
-import { DECIMAL_OPERATORS } from "./sqlite_functions.ts";
+import { DECIMAL_OPERATORS } from "./_stored_forms.ts";
 
 /** A number that an expression computes. */
 export interface Term {

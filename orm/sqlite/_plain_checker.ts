@@ -8,13 +8,13 @@
 import { allTokensOf, quoteText, unquote } from "../sql_text/sql_tokens.ts";
 import { isDated, readInstant, readMoment } from "../values/times.ts";
 import type { ValueKind } from "../values/value_kind.ts";
-import { DECIMAL_OPERATORS } from "./sqlite_functions.ts";
 import { type Columns, COMPARISON } from "./_definition_tokens.ts";
 import { PlainParser, type Rules, type Span } from "./_plain_parser.ts";
 import {
   ADDED_DAYS,
   conversion,
   DAY_NUMBER,
+  DECIMAL_OPERATORS,
   hasSeveralFormats,
   isEpoch,
   isShortLowerBound,

@@ -12,6 +12,14 @@ import { isDated, readInstant, writeInterval, writeMoment, writeTime } from "../
 import type { Wrapping } from "../dialect.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 
+/** The functions that calculate with decimals, and the signs that they stand for. */
+export const DECIMAL_OPERATORS = [
+  ["decimal_add", "+"],
+  ["decimal_subtract", "-"],
+  ["decimal_multiply", "*"],
+  ["decimal_divide", "/"],
+] as const;
+
 /** Goes around `day, (+ count` to add days. */
 export const ADDED_DAYS: Wrapping = ["date(", ") || ' days')"];
 /** Makes a day a number that can be subtracted. */

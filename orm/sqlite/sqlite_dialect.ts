@@ -10,7 +10,8 @@ import {
   writeMoment,
 } from "../values/times.ts";
 import { quote, quoteText, unquote } from "../sql_text/sql_tokens.ts";
-import { DECIMAL_OPERATORS, UNREADABLE_SUM } from "./sqlite_functions.ts";
+import { DECIMAL_OPERATORS } from "./_stored_forms.ts";
+import { UNREADABLE_SUM } from "./sqlite_functions.ts";
 import { portable } from "./sqlite_portable.ts";
 import type { Dialect, DriverValue, Wrapping } from "../dialect.ts";
 import type { ScalarKind, ValueKind } from "../values/value_kind.ts";

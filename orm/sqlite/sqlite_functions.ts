@@ -25,6 +25,7 @@ import { convertKind } from "./convert_kind.ts";
 import { fitSize, readLabel } from "./sqlite_sizes.ts";
 import type { Interval } from "../wire/values.ts";
 import { addIntervals, intervalOf } from "./_calendar.ts";
+import { DECIMAL_OPERATORS } from "./_stored_forms.ts";
 import type { Stored } from "./_cast.ts";
 import { NO_INTERVAL, VALUE_FUNCTIONS } from "./_value_functions.ts";
 
@@ -55,14 +56,6 @@ const OPTIONS = { deterministic: true, useBigIntArguments: true };
 
 /** What unistr() refuses: a function of ours that throws would make the process hang. */
 const FAILURE = "\\";
-
-/** The functions that calculate with decimals, and the signs that they stand for. */
-export const DECIMAL_OPERATORS = [
-  ["decimal_add", "+"],
-  ["decimal_subtract", "-"],
-  ["decimal_multiply", "*"],
-  ["decimal_divide", "/"],
-] as const;
 
 /**
  * Adds the functions that {@linkcode sqliteDialect} uses. A function that throws makes the process
