@@ -10,7 +10,8 @@ import {
   writeMoment,
 } from "../values/times.ts";
 import { quote, quoteText, unquote } from "../sql_text/sql_tokens.ts";
-import { DECIMAL_OPERATORS, UNREADABLE_SUM } from "./sqlite_functions.ts";
+import { DECIMAL_OPERATORS } from "./_stored_forms.ts";
+import { UNREADABLE_SUM } from "./sqlite_functions.ts";
 import { portable } from "./sqlite_portable.ts";
 import type { Dialect, DriverValue, Wrapping } from "../dialect.ts";
 import type { ScalarKind, ValueKind } from "../values/value_kind.ts";
@@ -18,7 +19,6 @@ import { DatabaseError } from "../errors.ts";
 import { conversionSql } from "./convert_kind.ts";
 import { kindComment, KINDS_VERSIONS, kindsMark } from "./sqlite_kinds.ts";
 import { ForeignValues } from "./foreign_values.ts";
-import { timeTemplate } from "./_plain_times.ts";
 import { compareDecimals } from "./_decimal_template.ts";
 import { refuseDifference } from "./_differences.ts";
 import { createTables } from "./_create_tables.ts";
@@ -157,7 +157,7 @@ export const sqliteDialect: Dialect = {
   begin: ({ readOnly }) => readOnly ? "PRAGMA query_only = ON; BEGIN" : "BEGIN IMMEDIATE",
   allowWrites: "PRAGMA query_only = OFF",
   explain: "EXPLAIN QUERY PLAN",
-  createTables: (models) => createTables(sqliteDialect, models),
+  createTables: (models, options) => createTables(sqliteDialect, models, options),
   placeholder: () => "?",
   storedValueChecks: (database) => ForeignValues.of(database),
   fromText: (
@@ -171,7 +171,6 @@ export const sqliteDialect: Dialect = {
   kindComment: (definition, type) => kindComment(definition.kind, definition, type),
   decimalTemplate: (strings, isDecimal) =>
     compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!, refuseDifference),
-  timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, refuseDifference),
   kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
   onDifference: refuseDifference,

@@ -25,6 +25,7 @@ import { convertKind } from "./convert_kind.ts";
 import { fitSize, readLabel } from "./sqlite_sizes.ts";
 import type { Interval } from "../wire/values.ts";
 import { addIntervals, intervalOf } from "./_calendar.ts";
+import { DECIMAL_OPERATORS } from "./_stored_forms.ts";
 import type { Stored } from "./_cast.ts";
 import { NO_INTERVAL, VALUE_FUNCTIONS } from "./_value_functions.ts";
 
@@ -56,14 +57,6 @@ const OPTIONS = { deterministic: true, useBigIntArguments: true };
 /** What unistr() refuses: a function of ours that throws would make the process hang. */
 const FAILURE = "\\";
 
-/** The functions that calculate with decimals, and the signs that they stand for. */
-export const DECIMAL_OPERATORS = [
-  ["decimal_add", "+"],
-  ["decimal_subtract", "-"],
-  ["decimal_multiply", "*"],
-  ["decimal_divide", "/"],
-] as const;
-
 /**
  * Adds the functions that {@linkcode sqliteDialect} uses. A function that throws makes the process
  * hang, so none of them does.
@@ -83,7 +76,7 @@ export function addFunctions(database: DatabaseSync): void {
       (x, y) =>
         x === null || y === null
           ? null
-          : calculateDecimals(String(x), operator, String(y)) ?? FAILURE,
+          : calculateDecimals(withoutKey(String(x)), operator, withoutKey(String(y))) ?? FAILURE,
     );
   }
   functions.function(
@@ -174,6 +167,14 @@ export function addFunctions(database: DatabaseSync): void {
     inverse: (state, x) => addInterval(state as IntervalSum, x, -1),
     result: (state) => writeSum(state as IntervalSum),
   });
+}
+
+/** The names of the functions that {@linkcode addFunctions} adds. */
+export function listFunctions(): string[] {
+  const names: string[] = [];
+  const note = (name: string) => void names.push(name);
+  addFunctions({ function: note, aggregate: note } as unknown as DatabaseSync);
+  return names;
 }
 
 /** The result of `interval_sum()` if a value is infinite or damaged, which the dialect refuses to read. */
