@@ -4,6 +4,8 @@ import { BAD_QUERY, DEADLINE_RULES, guarding } from "./base/options.ts";
 /** The policy of everything that can be opened read-only. */
 export const GUARDS_READ_ONLY: OptionPolicy = guarding("readOnly");
 
+const ISOLATION = oneOf("read committed", "repeatable read", "serializable");
+
 /** The rules of the options that a database has whatever its driver. */
 export const DATABASE_RULES = {
   log: "log",
@@ -11,6 +13,8 @@ export const DATABASE_RULES = {
   checkStoredValues: "boolean",
   timeoutMs: "nonNegative",
   waitTimeoutMs: integer(0),
+  isolation: ISOLATION,
+  retries: "nonNegative",
 } as const;
 
 /** The rules of the options of SQLite's drivers. */
@@ -44,7 +48,7 @@ export const REFERENCE_RULES = {
 
 /** The rules of the options of a transaction or a savepoint. */
 export const TRANSACTION_RULES = {
-  isolation: oneOf("read committed", "repeatable read", "serializable"),
+  isolation: ISOLATION,
   readOnly: "boolean",
   retries: "nonNegative",
   acquireSignal: "signal",

@@ -253,15 +253,33 @@ export class Database extends Session implements AsyncDisposable {
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions = {},
   ): Promise<T> {
-    return this.watch(this.#transact(run, options));
+    return this.watch(this.#transact(run, options, this.inherited().options));
+  }
+
+  /**
+   * Runs the statements of one call. Like a single statement, they ignore the transactions' defaults.
+   *
+   * @internal
+   */
+  override atomic<T>(
+    run: (transaction: Transaction) => Promise<T>,
+    deadline?: DeadlineOptions,
+  ): Promise<T> {
+    const { isolation, retries } = this.inherited().options;
+    if (isolation === undefined && retries === undefined) return this.transaction(run, deadline);
+    return this.watch(this.#transact(run, deadline ?? {}, {}));
   }
 
   async #transact<T>(
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions,
+    defaults: DatabaseOptions,
   ): Promise<T> {
     this.check();
     options = checkOptions("transaction()", options, TRANSACTION_RULES, GUARDS_TRANSACTION);
+    const { isolation = defaults.isolation, retries = defaults.retries } = options;
+    options = { ...options, ...isolation && { isolation }, ...retries && { retries } };
+
     const afterCommit: (() => unknown)[] = [];
     const result = await withDeadline(
       this.#withDefault(options),

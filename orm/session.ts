@@ -87,6 +87,19 @@ export interface DatabaseOptions {
    * default. It does not apply to the sessions of `exclusive()` and `reserve()`.
    */
   timeoutMs?: number;
+  /**
+   * The `isolation` of each call of `transaction()` that does not give its own.
+   *
+   * @default {the server's setting, with the guard against lost updates}
+   */
+  isolation?: "read committed" | "repeatable read" | "serializable";
+  /**
+   * The `retries` of each call of `transaction()` that does not give its own. The functions of all
+   * those transactions must then be safe to repeat.
+   *
+   * @default {0}
+   */
+  retries?: number;
 }
 
 /**
@@ -100,7 +113,7 @@ export interface TransactionOptions {
    * Any level, also `read committed`, turns off the guard against lost updates that
    * {@linkcode Session.transaction} describes.
    *
-   * @default {the server's setting, with the guard}
+   * @default {the database's `isolation`, or else the server's setting with the guard}
    */
   isolation?: "read committed" | "repeatable read" | "serializable";
   /** Whether it only reads; `false` by default. */
@@ -109,7 +122,7 @@ export interface TransactionOptions {
    * How often to run the transaction again after the code `serialization` or `busy`. Its function
    * must then be safe to repeat.
    *
-   * @default {0}
+   * @default {the database's `retries`, or else 0}
    */
   retries?: number;
   /**
@@ -258,7 +271,8 @@ export abstract class Session implements Executor {
    * page on transactions lists the other exceptions. The check costs the write one more statement.
    *
    * @throws {DatabaseError} With code `serialization` for a lost update, and `bad_query` if the
-   * function uses this session rather than the one it is given.
+   * function uses this session rather than the one it is given, or overwrites a column after it has
+   * read more than 1,000,000 rows of it without a lock.
    */
   abstract transaction<T>(
     run: (transaction: Transaction) => Promise<T>,

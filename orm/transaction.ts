@@ -12,6 +12,7 @@ import { Calls } from "./execution/calls.ts";
 import { type Executor, GUARDS, type Hook } from "./execution/executor.ts";
 import { Lane } from "./execution/lane.ts";
 import { type KnownTables, ReadSet, type Step } from "./execution/lost_updates.ts";
+import type { Savepoint } from "./execution/_seen_table.ts";
 import { TRANSACTION_RULES } from "./_options.ts";
 import { BAD_QUERY, GUARDS_TRANSACTION } from "./base/options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
@@ -57,6 +58,8 @@ export class Transaction extends Session {
   readonly #afterCommit: (() => unknown)[];
   readonly #calls = new Calls();
   #reads: ReadSet | undefined;
+  /** The savepoint that this handle stands for, as the guard knows it. */
+  #scope: Savepoint | undefined;
   #ended = false;
 
   /** Programs call {@linkcode Session.transaction}. */
@@ -85,15 +88,15 @@ export class Transaction extends Session {
     this.#guardWith(new ReadSet(this.dialect, known));
   }
 
-  #guardWith(reads: ReadSet): void {
-    const lasting = this.#depth === 0;
+  #guardWith(reads: ReadSet, scope?: Savepoint): void {
+    this.#scope = scope;
     this.#reads = reads;
     GUARDS.set(this, {
-      noteRead: (read) => reads.noteRead(read, lasting),
-      noteSql: (text) => reads.noteSql(text),
+      noteRead: (read) => reads.noteRead(read, scope),
+      noteSql: (text) => reads.noteSql(text, scope),
       hasRead: (info) => reads.hasRead(info),
       write: (write, run, deadline) => {
-        const check = reads.checkOf(write, lasting);
+        const check = reads.checkOf(write, scope);
         return check && this.#sendChecked(check, run, deadline);
       },
     });
@@ -178,7 +181,7 @@ export class Transaction extends Session {
       this.#lane.release();
       this.check();
     }
-    this.#reads?.noteSql(query.text);
+    this.#reads?.noteSql(query.text, this.#scope);
     const batches = streamWithDeadline(
       options,
       (signal) => this.#connection.stream(query, { wide, ...options, ...signal && { signal } }),
@@ -272,19 +275,19 @@ export class Transaction extends Session {
     await acquireWithin(options, (either) => this.#lane.acquire(either));
     const depth = this.#depth + 1;
     const name = this.dialect.identifier(`savepoint_${depth}`);
-    const forgetReads = this.#reads?.savepoint();
+    const scope = { outer: this.#scope, isRolledBack: false };
     try {
       if (this.#ended) throw new DatabaseError("closed", "The transaction has ended");
       await this.#connection.script(`SAVEPOINT ${name}`, signal);
       const inner = this.#within(depth, signal);
-      if (this.#reads !== undefined) inner.#guardWith(this.#reads);
+      if (this.#reads !== undefined) inner.#guardWith(this.#reads, scope);
       const release = `RELEASE SAVEPOINT ${name}`;
       const rollback = `ROLLBACK TO SAVEPOINT ${name}; ${release}`;
       const result = await inner.runWithin(this, run, release, rollback);
       for (const callback of inner.#afterCommit) this.#afterCommit.push(callback);
       return result;
     } catch (error) {
-      forgetReads?.();
+      scope.isRolledBack = true;
       throw error;
     } finally {
       this.#lane.release();

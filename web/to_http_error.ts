@@ -7,12 +7,12 @@ const STATUSES: ReadonlyMap<unknown, number> = new Map([
   ["unique", 409],
   ["foreign_key", 409],
   ["stale", 409],
+  ["serialization", 409],
   ["check", 422],
   ["not_null", 422],
   ["aborted", 503],
   ["busy", 503],
   ["connection", 503],
-  ["serialization", 503],
 ]);
 
 /** PostgreSQL's code for a missing privilege, and for a row that a policy refuses. */
@@ -27,9 +27,9 @@ const INSUFFICIENT_PRIVILEGE = "42501";
  * | 400    | `bad_value`                                             |
  * | 403    | A refusal by a policy, or a missing privilege           |
  * | 404    | `not_found`                                             |
- * | 409    | `unique`, `foreign_key`, `stale`                        |
+ * | 409    | `unique`, `foreign_key`, `stale`, `serialization`       |
  * | 422    | `check`, `not_null`                                     |
- * | 503    | `aborted`, `busy`, `connection`, `serialization`        |
+ * | 503    | `aborted`, `busy`, `connection`                         |
  *
  * A 503 has `Retry-After`. Other codes stay a 500, also `unknown_outcome`, whose write is not safe
  * to repeat.

@@ -4,7 +4,8 @@ import { Column } from "../column.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import { bindAll, type Sql, type SqlChunk } from "../sql.ts";
 import { primaryKeyOf, type TableInfo } from "../table.ts";
-import type { RowRead, RowWrite } from "./executor.ts";
+import type { RowRead } from "./executor.ts";
+import { fingerprint } from "./_fingerprints.ts";
 
 const NO_WORD = /[^\p{L}\p{N}_]+/gu;
 /** Strings, types and qualified names. The server qualifies the columns of a subquery, and no others. */
@@ -102,24 +103,18 @@ export function partsOf({ unique, tested }: Key): string[] {
   return [...unique, ...tested];
 }
 
-/** A cell as PostgreSQL reads it. An integer is the same as a number and as a `bigint`. */
-export function textOf(cell: unknown): string {
-  if (cell instanceof Uint8Array) return `\\x${cell.toHex()}`;
-  return typeof cell === "object" ? JSON.stringify(cell) : String(cell);
-}
-
 /** The text of a row's key; `undefined` if a part is unknown, or a unique part is NULL. */
 export function idOf({ unique, tested }: Key, cellOf: CellOf): string | undefined {
   let id = unique.length === 0 ? "" : undefined;
   for (const name of unique) {
     const cell = cellOf(name);
     if (cell === undefined || cell === null) return undefined;
-    id = id === undefined ? textOf(cell) : id + KEY_SEPARATOR + textOf(cell);
+    id = id === undefined ? fingerprint(cell) : id + KEY_SEPARATOR + fingerprint(cell);
   }
   for (const name of tested) {
     const cell = cellOf(name);
     if (cell === undefined) return undefined;
-    id += cell === null ? KEY_SEPARATOR : `${KEY_SEPARATOR}=${textOf(cell)}`;
+    id += cell === null ? KEY_SEPARATOR : `${KEY_SEPARATOR}=${fingerprint(cell)}`;
   }
   return id;
 }
@@ -127,7 +122,7 @@ export function idOf({ unique, tested }: Key, cellOf: CellOf): string | undefine
 /** The values that a condition demands of a table's columns, through `eq()`, `isNull()` and `and()`. */
 export function pinsOf(
   dialect: Dialect,
-  { where, values }: RowRead | RowWrite,
+  { where, values }: Pick<RowRead, "where" | "values">,
   info: TableInfo,
   alias: string,
 ): Pins {

@@ -4,21 +4,14 @@ import { callerClock } from "../../_internal/time.ts";
 import { Column } from "../column.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { type CompiledQuery, Sql, SqlSource } from "../sql.ts";
+import { type CompiledQuery, join, sql } from "../sql.ts";
 import { isSet } from "../statements/assignments.ts";
 import { nameOf, sourceSql } from "../table.ts";
 import type { Executor, RowWrite } from "./executor.ts";
 import { type CellOf, definitionOf, idOf, type Key, KEY_SEPARATOR, partsOf } from "./_row_keys.ts";
-import {
-  type Cell,
-  cellAt,
-  type Entry,
-  isSame,
-  OUTDATED,
-  type Seen,
-  type SeenTable,
-  setCell,
-} from "./_seen_cells.ts";
+import { isHash, isSame, MAX_PLAIN_LENGTH } from "./_fingerprints.ts";
+import type { Moment, SeenRows, SeenTable } from "./_seen_table.ts";
+import { lockChangedKey, plainOf, type UniqueIndex } from "./_write_locks.ts";
 
 /** A write of more rows is checked by the keys that were read. */
 const MAX_CHECKED_ROWS = 1_000;
@@ -31,16 +24,6 @@ const CANNOT_TELL = /^(?:42|0A|22)/;
 const OLD_ROW = "'groundwork.old_row'";
 /** How a column is overwritten: with the current time, or with any other value of the program's. */
 type Overwrite = "time" | "value";
-
-/** The value that the program gives a column; `undefined` if the database computes it. */
-function plainOf(content: unknown, values: RowWrite["values"]): unknown {
-  if (!(content instanceof Sql)) return content instanceof SqlSource ? undefined : content;
-
-  const [only, more] = content.chunks;
-  if (typeof only !== "object" || more !== undefined) return undefined;
-  if (only.type === "placeholder") return values[only.name];
-  return only.type === "parameter" ? only.value : undefined;
-}
 
 /** The columns, by name, to which a write gives a value that may depend on an earlier read. */
 export function overwrittenBy(
@@ -63,16 +46,33 @@ export function overwrittenBy(
   return overwritten;
 }
 
-/** A cell that was read of a row which a write is about to change. */
-interface Found extends Seen {
+/** A row that was read, and that a write is about to change. */
+interface Found {
+  readonly seen: SeenRows;
   readonly id: string;
-  readonly values: Cell["values"];
-  /** Whether one of the values is not the row's. */
-  readonly differs: boolean;
   readonly row: DriverValue[];
-  /** Whether the write may change the row's key, under which the cell would not be found again. */
-  readonly isMoved: boolean;
+  /** The columns that another transaction has changed since they were read. */
+  outdated: ReadonlySet<string>;
+  /** Whether the write may change the row's key, under which it would not be found again. */
+  isMoved: boolean;
 }
+
+/** A cell whose value is not the one that was read. The transaction itself may have changed it. */
+interface Difference {
+  readonly found: Found;
+  readonly name: string;
+  readonly values: readonly (string | null)[];
+}
+
+/** What a check knows before it asks who has changed a row. */
+interface Knowledge {
+  /** Whether the transaction may have changed rows itself. */
+  readonly hasWritten: boolean;
+  /** Whether the values are known to have changed. */
+  readonly isCertain?: boolean;
+}
+
+const NO_COLUMNS: ReadonlySet<string> = /* @__PURE__ */ new Set();
 
 /**
  * The check of one write. It compares every column that was read, not only those that are
@@ -80,64 +80,79 @@ interface Found extends Seen {
  */
 export class Check {
   readonly #write: RowWrite;
-  readonly #columns: readonly Seen[];
-  /** The columns of each unique index in the database. */
-  readonly #indexes: readonly string[][];
+  readonly #table: SeenTable;
+  readonly #seen: readonly SeenRows[];
+  readonly #indexes: readonly UniqueIndex[];
   /** The names of the columns to select. */
   readonly #names: readonly string[];
   /** The `FROM` and the `WHERE` that give the write's rows. */
   #target: CompiledQuery;
 
-  constructor(write: RowWrite, target: CompiledQuery, table: SeenTable, indexes: string[][]) {
+  constructor(write: RowWrite, target: CompiledQuery, table: SeenTable, indexes: UniqueIndex[]) {
     this.#write = write;
     this.#target = target;
-    this.#columns = [...table.columns.values()].filter(({ cells }) => cells.size > 0);
+    this.#table = table;
+    this.#seen = table.indexed;
     this.#indexes = indexes;
-    this.#names = [...new Set(this.#columns.flatMap(({ name, key }) => [...partsOf(key), name]))];
+    this.#names = [...new Set(this.#seen.flatMap(({ names, key }) => [...partsOf(key), ...names]))];
   }
 
   /** @param untimed The executor without the write's deadline. */
   async run(
     executor: Executor,
     overwritten: ReadonlyMap<string, Overwrite>,
-    entry: Entry,
+    moment: Moment,
     untimed: Executor,
   ): Promise<void> {
-    if (this.#columns.length === 0) return;
+    if (this.#seen.length === 0) return;
     const rows = await this.#rows(executor);
-    const found = this.#find(rows);
+    const { found, differences } = this.#compare(rows);
     if (found.length === 0) return;
 
     // `updatedAt: new Date()` does not depend on the old time, but `usedAt` may depend on a NULL.
-    const matters = ({ name, values }: Found) =>
+    const matters = ({ name, values }: Difference) =>
       overwritten.get(name) !== "time" || values.includes(null);
-    const outdate = (changed: Found[]) => {
-      for (const { cells, id } of changed.filter(matters)) setCell(cells, id, [OUTDATED], entry);
+    const outdate = (changed: Difference[]) => {
+      for (const { found, name } of changed.filter(matters)) {
+        found.outdated = new Set([...found.outdated, name]);
+      }
     };
     // A transaction without an ID had written nothing before the lock, so every change is another's.
     const hasWritten = rows[0]!.at(-1) !== null;
-    const doubts = found.filter((cell) => cell.differs && matters(cell));
-    outdate(await this.#confirm(executor, doubts, hasWritten));
+    outdate(await this.#confirm(executor, differences.filter(matters), { hasWritten }));
 
-    const isOutdated = ({ cells, id }: Found) => cellAt(cells, id)?.values[0] === OUTDATED;
+    const { info, isSuperset, returning } = this.#write;
     const refuseLoss = (written: Found[]) => {
-      const lost = written.find((cell) =>
-        isOutdated(cell) && (overwritten.has(cell.name) || cell.isMoved)
-      );
-      if (lost !== undefined) throw lostUpdate(this.#write.info.name, lost.name);
+      for (const { outdated, isMoved } of written) {
+        const lost = outdated.values().find((name) => isMoved || overwritten.has(name));
+        if (lost !== undefined) throw lostUpdate(info.name, lost);
+      }
       return written;
     };
-    const written = !this.#write.isSuperset
+    const written = !isSuperset
       ? refuseLoss(found)
       : await undoIfRefused(untimed, async () =>
         refuseLoss(await this.#watch(executor, found, outdate)));
 
-    for (const cell of written) {
-      const isReadAgain = this.#write.returning?.some((field) =>
-        !(field instanceof Column) || field.name === cell.name
-      );
-      if (isReadAgain || !isOutdated(cell)) setCell(cell.cells, cell.id, [], entry);
+    const isReadAgain = (name: string) =>
+      returning?.some((field) => !(field instanceof Column) || field.name === name);
+    for (const { seen, id, outdated } of written) {
+      const left = [...outdated].filter((name) => !isReadAgain(name));
+      this.#table.noteWrite(seen, id, moment, left.length === 0 ? NO_COLUMNS : new Set(left));
     }
+  }
+
+  /** Returns the `FROM` and the `WHERE` of the write, after a field that takes its stronger locks. */
+  #lockingTarget(dialect: Dialect): CompiledQuery {
+    const { info, sources, where, values, isSuperset } = this.#write;
+    const field = isSuperset
+      ? undefined
+      : lockChangedKey(dialect, this.#write, this.#indexes, this.#seen[0]!.key);
+    if (field === undefined) return this.#target;
+
+    const tables = join([info, ...sources].map((table) => sourceSql(table)));
+    return sql`, ${field} AS "groundwork.lock" FROM ${tables} WHERE (${where})`
+      .prepare(dialect).bind(values);
   }
 
   /**
@@ -150,38 +165,42 @@ export class Check {
     const texts = `, ${this.#texts(dialect, info.alias)}, set_config(${OLD_ROW}, 'null', true)`;
     const extra = `${isSuperset ? texts : ""}, (SELECT txid_current_if_assigned())`;
     const lock = isSuperset ? "" : ` FOR NO KEY UPDATE OF ${dialect.identifier(info.alias)}`;
+    const target = this.#lockingTarget(dialect);
     // A LIMIT on the scan itself could give it another plan, and so another order, than the write's.
     const scan = `WITH "groundwork.rows" AS (SELECT ${this.#list(dialect, this.#names)}${extra}
-      ${this.#target.text}${lock})`;
+      ${target.text}${lock})`;
     const read = async (list: string) => {
       const text = `${scan} SELECT ${list} FROM "groundwork.rows" LIMIT ${MAX_CHECKED_ROWS + 1}`;
-      return (await executor.execute({ ...this.#target, text }, true)).rows;
+      const { rows } = await executor.execute({ ...target, text }, true);
+      return target === this.#target ? rows : rows.map((row) => row.slice(0, -1));
     };
     const rows = await read("*");
     if (rows.length <= MAX_CHECKED_ROWS) return rows;
-    if (!isSuperset) await read("count(*)");
+    if (!isSuperset) await read(target === this.#target ? "count(*)" : 'count("groundwork.lock")');
 
     const parameters = [...this.#target.parameters];
-    const tests = Array.from(Map.groupBy(this.#columns, ({ key }) => key), ([{ unique }, all]) => {
-      const seen = new Set(all.flatMap(({ cells }) => [...cells.keys()]));
-      const ids = Array.from(seen, (id) => id.split(KEY_SEPARATOR));
+    const tests = this.#seen.map(({ key: { unique }, rows }) => {
       return unique.map((name, at) => {
-        const parts = [...new Set(ids.map((id) => id[at]))];
-        const number = parameters.push(dialect.encodeList("text", parts));
+        const parts = [...new Set(rows.keys().map((id) => id.split(KEY_SEPARATOR)[at]!))];
+        const plain = parts.filter((part) => !isHash(part));
+        const number = parameters.push(dialect.encodeList("text", plain));
         // PostgreSQL has no arrays of arrays.
         const isArray = definitionOf(info, name)?.kind.endsWith("[]");
-        return `${this.#list(dialect, [name])}${isArray ? "::text" : ""} = ANY($${number})`;
+        const column = this.#list(dialect, [name]);
+        const test = `${column}${isArray ? "::text" : ""} = ANY($${number})`;
+        if (plain.length === parts.length) return test;
+        return `(${test} OR octet_length(${column}::text) > ${MAX_PLAIN_LENGTH})`;
       }).join(" AND ") || "FALSE"; // A key without columns identifies none of so many rows.
     });
     this.#target = { text: `${this.#target.text} AND (${tests.join(" OR ")})`, parameters };
     return await this.#select(executor, this.#target, extra, lock);
   }
 
-  /** Sends an upsert, and returns the cells of the rows that it has updated. */
+  /** Sends an upsert, and returns the rows that it has updated. */
   async #watch(
     executor: Executor,
     found: Found[],
-    outdate: (changedSinceSelect: Found[]) => void,
+    outdate: (changedSinceSelect: Difference[]) => void,
   ): Promise<Found[]> {
     const texts = this.#texts(executor.dialect, this.#write.info.name);
     const reports = await this.#write.watch!(
@@ -194,9 +213,9 @@ export class Check {
 
     const updatesByKey = new Map<Key, Map<string | undefined, CellOf[][]>>();
     const written: Found[] = [];
-    const changed: Found[] = [];
-    for (const cell of found) {
-      const { name, key, row } = cell;
+    const changed: Difference[] = [];
+    for (const candidate of found) {
+      const { seen, seen: { key }, id, row } = candidate;
       const selected = this.#cellOf(JSON.parse(row[this.#names.length] as string));
       const group = () => Map.groupBy(updates, ([before]) => idOf(key, before!));
       // An inserted row repeats the setting of the update before it, so only the first one counts.
@@ -204,31 +223,33 @@ export class Check {
         [];
       if (before === undefined) continue;
 
-      written.push({ ...cell, isMoved: idOf(key, before) !== idOf(key, after!) });
-      if (before(name) !== selected(name)) changed.push(cell);
+      candidate.isMoved = idOf(key, before) !== idOf(key, after!);
+      written.push(candidate);
+      for (const [name, values] of this.#table.findValues(seen, id).values) {
+        if (before(name) !== selected(name)) changed.push({ found: candidate, name, values });
+      }
     }
 
     // The change is certain, but not that a confined key stands for one row.
-    const doubts = changed.filter(({ key }) => key.isConfined);
-    outdate(changed.filter(({ key }) => !key.isConfined));
-    outdate(await this.#confirm(executor, doubts, false, true));
+    const doubts = changed.filter(({ found }) => found.seen.key.isConfined);
+    outdate(changed.filter(({ found }) => !found.seen.key.isConfined));
+    outdate(await this.#confirm(executor, doubts, { hasWritten: false, isCertain: true }));
     return written;
   }
 
   /** The cells that another transaction has changed. None, where the server does not tell. */
   async #confirm(
     executor: Executor,
-    doubts: Found[],
-    hasWritten: boolean,
-    isCertain = false,
-  ): Promise<Found[]> {
+    doubts: Difference[],
+    known: Knowledge,
+  ): Promise<Difference[]> {
     if (doubts.length === 0) return [];
     try {
       // A role with rights to single columns may not read `xmin`, which must not end the transaction.
       return await executor.atomic(async (inner) => {
-        const changed: Found[][] = [];
-        for (const [key, cells] of Map.groupBy(doubts, ({ key }) => key)) {
-          changed.push(await this.#changed(inner, key, cells, hasWritten, isCertain));
+        const changed: Difference[][] = [];
+        for (const [key, cells] of Map.groupBy(doubts, ({ found }) => found.seen.key)) {
+          changed.push(await this.#changed(inner, key, cells, known));
         }
         return changed.flat();
       });
@@ -242,10 +263,9 @@ export class Check {
   async #changed(
     executor: Executor,
     key: Key,
-    doubts: Found[],
-    hasWritten: boolean,
-    isCertain: boolean,
-  ): Promise<Found[]> {
+    doubts: Difference[],
+    { hasWritten, isCertain }: Knowledge,
+  ): Promise<Difference[]> {
     const { dialect } = executor;
     // `xmin` is the low 32 bits of the writer's ID, which is within 2^31 of this transaction's.
     const xmin = `${this.#list(dialect, ["xmin"])}::text::bigint`;
@@ -264,16 +284,16 @@ export class Check {
     const rows = await this.#select(executor, { ...this.#target, text }, `, ${isCommitted}`, "");
     const rowsById = Map.groupBy(rows, (row) => idOf(key, this.#cellOf(row)));
 
-    const foreign = doubts.filter(({ id }) =>
+    const foreign = doubts.filter(({ found: { id } }) =>
       rowsById.get(id)?.every((row, at) => row.at(-1) === true && !(key.isConfined && at > 0))
     );
     if (isCertain) return foreign;
 
     const printed = await this.#printed(executor, foreign);
-    const isEnforced = this.#indexes.some((names) =>
+    const isEnforced = this.#indexes.some(({ names }) =>
       names.every((name) => key.unique.includes(name))
     );
-    return foreign.filter(({ name, id, values }) => {
+    return foreign.filter(({ name, found: { id }, values }) => {
       const stored = rowsById.get(id)!.map((row) => this.#cellOf(row)(name));
       const isGone = (value: unknown) =>
         !stored.some((cell) => isSame(cell, value) || isSame(cell, printed.get(name)?.get(value)));
@@ -283,13 +303,16 @@ export class Check {
   }
 
   /** By column and value, how the server prints it now: a function may have set `TimeZone`. */
-  async #printed(executor: Executor, cells: Found[]): Promise<Map<string, Map<unknown, unknown>>> {
+  async #printed(
+    executor: Executor,
+    cells: Difference[],
+  ): Promise<Map<string, Map<unknown, unknown>>> {
     const { dialect } = executor;
     const printed = new Map<string, Map<unknown, unknown>>();
     for (const [name, all] of Map.groupBy(cells, ({ name }) => name)) {
-      const texts = all.flatMap(({ values }) =>
-        values.filter((value) => typeof value === "string" || typeof value === "number")
-      );
+      const texts = all
+        .filter(({ found }) => typeof this.#cellOf(found.row)(name) === "string")
+        .flatMap(({ values }) => values.filter((value) => value !== null && !isHash(value)));
       const spellings = getOrInsert(printed, name, () => new Map());
       for (let start = 0; start < texts.length; start += MAX_CHECKED_ROWS) {
         const parameters = texts.slice(start, start + MAX_CHECKED_ROWS);
@@ -336,26 +359,41 @@ export class Check {
     return (name) => row[this.#names.indexOf(name)];
   }
 
-  #find(rows: readonly DriverValue[][]): Found[] {
+  /** Finds the rows that were read, and their cells that have another value now. */
+  #compare(rows: readonly DriverValue[][]): { found: Found[]; differences: Difference[] } {
     const { info, set, values: given } = this.#write;
     const assigned = [...info.columns.values()].filter(({ key }) => isSet(set, key));
-    const found: Found[] = [];
+    const all: Found[] = [];
+    const differences: Difference[] = [];
     for (const row of rows) {
       const cellOf = this.#cellOf(row);
-      for (const { name, key, cells } of this.#columns) {
-        const id = idOf(key, cellOf);
-        const values = id === undefined ? undefined : cellAt(cells, id)?.values;
-        if (!values?.length) continue;
+      for (const seen of this.#seen) {
+        const id = idOf(seen.key, cellOf);
+        if (id === undefined) continue;
 
-        const differs = values[0] !== OUTDATED && values.some((old) => !isSame(old, cellOf(name)));
+        const { values: read, outdated } = this.#table.findValues(seen, id);
+        if (read.size + outdated.size === 0) continue;
+
         const isMoved = assigned.some((column) =>
-          partsOf(key).includes(column.name) &&
+          partsOf(seen.key).includes(column.name) &&
           !isSame(plainOf(set[column.key], given), cellOf(column.name))
         );
-        found.push({ name, key, cells, id: id!, values, differs, row, isMoved });
+        const found = {
+          seen,
+          id,
+          row,
+          isMoved,
+          outdated: outdated.size > 0 ? outdated : NO_COLUMNS,
+        };
+        all.push(found);
+        for (const [name, values] of read) {
+          if (values.some((old) => !isSame(old, cellOf(name)))) {
+            differences.push({ found, name, values });
+          }
+        }
       }
     }
-    return found;
+    return { found: all, differences };
   }
 }
 

@@ -311,7 +311,7 @@ test("`transaction()` lets an update pass that loses nothing", async ({ db, othe
   });
 });
 
-test("`transaction()` is settled only by a second read that locks", async ({ db, other }) => {
+test("`transaction()` is settled only by a second read under a lock", async ({ db, other }) => {
   const credit = { credit: users.credit };
   const rich = view("rich", (query) => query.select(credit).from(users));
   await db.createTables(rich);
@@ -344,7 +344,12 @@ test("`transaction()` is settled only by a second read that locks", async ({ db,
     "a savepoint": (tx) => tx.transaction(readAda),
     "a rollback": (tx) => outcomeOf(tx, readAda),
     "a lock that was rolled back": (tx) => outcomeOf(tx, lock),
-    "a lock of another table": (tx) => joined(tx).forUpdate({ of: [teams] }).find(),
+    "a lock without a second read": (tx) => tx.query(sql`SELECT pg_advisory_xact_lock(1)`),
+    "a second read before the lock": (tx) =>
+      readAda(tx).then(() => tx.query(sql`SELECT pg_advisory_xact_lock(1)`)),
+    "a second read after a lock was rolled back": (tx) =>
+      outcomeOf(tx, lock).then(() => readAda(tx)),
+    "a timeout's setting": (tx) => tx.run(sql`SET LOCAL lock_timeout = '9s'`),
     "a lock of another row": (tx) =>
       tx.select().from(users).where(eq(users.id, 2)).forUpdate().find(),
     "a change that is taken back": async (tx) => {
@@ -354,6 +359,13 @@ test("`transaction()` is settled only by a second read that locks", async ({ db,
   }, run);
   await assertOutcomes(db, "passed", {
     "a savepoint": (tx) => tx.transaction(lock),
+    "a lock of a joined table": (tx) => joined(tx).forUpdate({ of: [teams] }).find(),
+    "a lock of the parent": (tx) =>
+      tx.select().from(teams).forUpdate().find().then(() => readAda(tx)),
+    "an advisory lock": (tx) =>
+      tx.query(sql`SELECT pg_advisory_xact_lock(1)`).then(() => readAda(tx)),
+    "LOCK TABLE": (tx) => tx.run(sql`LOCK TABLE teams`).then(() => readAda(tx)),
+    "an update of the row": (tx) => setCredit(tx, add(users.credit, 1)).then(() => readAda(tx)),
     "a lock of one table": (tx) => joined(tx).forUpdate({ of: [users] }).find(),
     "a subquery": (tx) => tx.select().from(tx.select().from(users).forUpdate().as("inner")).find(),
     "raw SQL": (tx) => tx.query(sql`select * from users for update`),
@@ -1019,7 +1031,7 @@ Deno.test("`Lane` lets a statement wait behind a check beyond the timeout", asyn
   assertEquals([lane.held, lane.isSending], [true, false]);
 });
 
-test("`transaction()` forgets its reads beyond a limit", async ({ db, other }) => {
+test("`transaction()` still guards after large values were read", async ({ db, other }) => {
   const outcome = await outcomeOf(db, async (tx) => {
     await readAda(tx);
     const large = tx.select({ id: teams.id, large: raw("repeat('x', 4 << 20)") }).from(teams);
@@ -1027,7 +1039,71 @@ test("`transaction()` forgets its reads beyond a limit", async ({ db, other }) =
     await other();
     await setCredit(tx, 7);
   });
-  assertEquals(outcome, "passed");
+  assertEquals(outcome, "serialization");
+});
+
+test("`transaction()` notices a change under a lock that the rival ignores", async ({ db, other }) => {
+  const outcome = await outcomeOf(db, async (tx) => {
+    await readAda(tx);
+    await tx.query(sql`SELECT pg_advisory_xact_lock(1)`);
+    await readAda(tx);
+    await other();
+    await readAda(tx);
+    await setCredit(tx, 7);
+  });
+  assertEquals(outcome, "serialization");
+});
+
+test("`transaction()` compares long values under long keys", async ({ db, other }) => {
+  const pages = table("pages", { url: text().primaryKey(), body: text() });
+  await db.createTables(pages);
+  await other(
+    "INSERT INTO pages SELECT repeat('u', 50) || generate_series(1, 1100), repeat('b', 99)",
+  );
+  for (const [body, expected] of [["body", "passed"], ["body || 'c'", "serialization"]]) {
+    const outcome = await outcomeOf(db, async (tx) => {
+      await tx.select().from(pages).find();
+      await other(`UPDATE pages SET body = ${body} WHERE url LIKE '%u1100'`);
+      await tx.update(pages).set({ body: "" }).all().run();
+    });
+    assertEquals(outcome, expected, body);
+  }
+});
+
+test("`transaction()` fails the second of two writes of one value", async ({ db, other }) => {
+  const earlier = new Date(Date.now() - 60_000);
+  await assertOutcomes(db, "serialization", {
+    "an equal value": async (tx) => {
+      await other("UPDATE users SET credit = 7");
+      await setCredit(tx, 7);
+    },
+    "a time from before the transaction": async (tx) => {
+      await other(`UPDATE users SET "seenAt" = now()`);
+      await tx.update(users).set({ seenAt: earlier }).where(isAda).run();
+    },
+  }, (tx, write) => readAda(tx).then(() => write(tx)));
+});
+
+Deno.test("`open()` takes the defaults of `isolation` and `retries`", async () => {
+  await using db = open("engine::memory:", { isolation: "serializable", retries: 2 });
+  const levelOf = async (tx) => (await tx.run(sql`SHOW transaction_isolation`)).rows[0][0];
+  assertEquals(await db.transaction(levelOf), "serializable");
+  assertEquals(
+    await db.actAs({ settings: { "app.id": "1" } }).transaction(levelOf),
+    "serializable",
+  );
+  assertEquals(await db.transaction(levelOf, { isolation: "read committed" }), "read committed");
+
+  for (const [options, expected] of [[{}, 3], [{ retries: 0 }, 1]]) {
+    let attempts = 0;
+    await assertRejects(() =>
+      db.transaction(() => {
+        attempts++;
+        throw new DatabaseError("serialization", "Again");
+      }, options)
+    );
+    assertEquals(attempts, expected);
+  }
 });
 
 const ADD_TRIGGER = `CREATE FUNCTION positive() RETURNS trigger LANGUAGE plpgsql

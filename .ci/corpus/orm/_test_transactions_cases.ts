@@ -123,9 +123,9 @@ export const cases = onDatabases([
     ours: (db) => db.transaction(() => db.select().from(users).count()),
     result: 3,
     difference: {
-      kind: "open",
+      kind: "protective",
       reason:
-        "A read through `db` inside a transaction is refused. Use `tx`, or `outsideTransaction()`.",
+        "It is refused, since it needs a second connection: ten such transactions at once would deadlock the pool. It would also run without a tenant's role that `SET LOCAL` gave the transaction. Use `tx`, or `outsideTransaction()`.",
       error: /outsideTransaction/,
     },
   },
@@ -226,11 +226,5 @@ export const cases = onDatabases([
       return await db.select({ views: posts.views }).from(posts).where(eq(posts.id, 1)).find();
     },
     result: [13],
-    difference: {
-      kind: "open",
-      reason:
-        "The write fails with `serialization`, although the second read is current. Take the lock before the first read, or read with `forUpdate()`.",
-      error: CONFLICT,
-    },
   },
 ]);

@@ -1,25 +1,21 @@
-/** The values that a transaction's reads have shown of a table, by column and key. */
+/** Finds the rows and columns of a table in the result of a select. */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { Column } from "../column.ts";
 import { SELECTED_COLUMNS } from "../columns/references.ts";
-import type { Dialect, DriverValue } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
 import { nameOf, type TableInfo } from "../table.ts";
 import type { Executor, RowRead } from "./executor.ts";
+import { isSame, unpackRow } from "./_fingerprints.ts";
 import {
   idOf,
   isPrinted,
   type Key,
   KEY_SEPARATOR,
   keysOf,
-  mentions,
   partsOf,
   type Pins,
   pinsOf,
-  textOf,
 } from "./_row_keys.ts";
-
-/** The most values that are kept of one cell: of several, all but one differ from the row's anyway. */
-const MAX_CELL_VALUES = 4;
 
 /** A select whose rows may not be those of its first tables. */
 const MIXES_ROWS = /\b(?:UNION|INTERSECT|EXCEPT|ROLLUP|CUBE|GROUPING)\b/i;
@@ -28,64 +24,9 @@ export const HAS_LOCK = /\bFOR\s+(?:UPDATE|NO\s+KEY\s+UPDATE|SHARE)\b/i;
 /** The lock of a whole select, or of the tables in `of`. */
 const LAST_LOCK =
   / FOR (?:UPDATE|NO KEY UPDATE|SHARE)(?<of> OF "[^()]*")?(?: SKIP LOCKED| NOWAIT)?$/;
-/** Stands for a value that another transaction is known to have changed since it was read. */
-export const OUTDATED = Symbol("outdated");
 
-/** A read; without `read`, raw SQL with a lock or a checked write. */
-export interface Entry {
-  readonly text: string;
-  readonly read?: RowRead;
-  /** Whether it is outside of savepoints. */
-  readonly lasting: boolean;
-  /** Whether its savepoint was rolled back, which frees its locks and may undo the values it saw. */
-  isUndone?: boolean;
-}
-
-/** The state of one column in one row, as it was read. */
-export interface Cell {
-  /** The values that a write may be computed from. None, if a lock keeps the cell as it is. */
-  readonly values: readonly (DriverValue | typeof OUTDATED)[];
-  readonly entry: Entry;
-  /** The state to which a rollback of the entry returns. */
-  readonly previous: Cell | undefined;
-}
-
-/** The cells that were read of one column, by the text of one key. */
-export interface Seen {
-  readonly name: string;
-  readonly key: Key;
-  readonly cells: Map<string, Cell>;
-}
-
-/** The cells that were read of a table in the first `applied` entries. */
-export interface SeenTable {
-  applied: number;
-  readonly columns: Map<string, Seen>;
-  /** The sources of each entry that has had to wait for the server. */
-  readonly waiting: Map<Entry, Source[]>;
-  /** The keys that hold under the table's policies, once the transaction has looked these up. */
-  confined?: readonly Key[];
-  /** The upsert whose lock keeps other transactions from adding a trigger. */
-  lock?: Entry | undefined;
-  hasInsertTrigger?: boolean | undefined;
-}
-
-/** Returns a cell without what rollbacks have undone. */
-export function cellAt(cells: Seen["cells"], id: string): Cell | undefined {
-  let cell = cells.get(id);
-  while (cell?.entry.isUndone) cell = cell.previous;
-  return cell;
-}
-
-export function setCell(
-  cells: Seen["cells"],
-  id: string,
-  values: Cell["values"],
-  entry: Entry,
-): void {
-  if (entry.lasting && values.length === 0) cells.delete(id);
-  else cells.set(id, { values, entry, previous: entry.lasting ? undefined : cellAt(cells, id) });
-}
+/** A select whose rows are packed fingerprints. */
+export type PackedRead = Omit<RowRead, "rows"> & { readonly rows: readonly string[] };
 
 /** Tells whether a statement locks the `rows` that it reads under an alias, or `perhaps` does. */
 export function lockOf(text: string, alias: string | undefined): "rows" | "perhaps" | undefined {
@@ -98,57 +39,23 @@ export function lockOf(text: string, alias: string | undefined): "rows" | "perha
   return of.includes(`"${alias.split(KEY_SEPARATOR, 1)[0]}"`) ? "rows" : undefined;
 }
 
-/** Adds what a statement has shown of a table to what was seen of it. */
-export function apply(
-  entry: Entry,
-  sources: Source[],
-  info: TableInfo,
-  columns: Map<string, Seen>,
-): void {
-  const { text, read } = entry;
-  if (HAS_LOCK.test(text)) {
-    const isComputed = read?.fields.some((field) => !(field instanceof Column)) ?? true;
-    for (const { name, key, cells } of columns.values()) {
-      const selecting = sources.filter(({ places }) => places.has(name));
-      const isHidden = isComputed && selecting.length === 0 && mentions(text, info.name) &&
-        (read === undefined || mentions(text, name));
-      // A lock on rows that cannot be identified may be on any row.
-      const ids = isHidden ? [...cells.keys()] : selecting
-        .filter(({ alias }) => lockOf(text, alias) !== undefined)
-        .flatMap((source) => idsIn(source, key) ?? [...cells.keys()]);
-      for (const id of ids) {
-        if (id !== undefined && cellAt(cells, id)?.values.length) setCell(cells, id, [], entry);
-      }
-    }
+/** Follows a selected column through subqueries and views to the table that it comes from. */
+export function traceColumn(column: Column): { column: Column; alias: string; isView: boolean } {
+  let alias: string = column.table;
+  let isView = false;
+  while (SELECTED_COLUMNS.has(column.definition)) {
+    isView ||= column.origin !== undefined;
+    column = SELECTED_COLUMNS.get(column.definition)!;
+    alias += KEY_SEPARATOR + column.table;
   }
-
-  for (const source of sources) {
-    const { alias, key, places, rows } = source;
-    if (key === undefined || lockOf(text, alias) === "rows") continue;
-
-    const ids = idsIn(source, key)!;
-    for (const [name, place] of places) {
-      if (partsOf(key).includes(name)) continue;
-
-      const path = [name, ...partsOf(key)].join(KEY_SEPARATOR);
-      const { cells } = getOrInsert(columns, path, () => ({ name, key, cells: new Map() }));
-      for (const [at, id] of ids.entries()) {
-        if (id === undefined) continue;
-
-        const value = rows[at]![place]!;
-        const values = cellAt(cells, id)?.values ?? [];
-        if (values.length >= MAX_CELL_VALUES || values.some((old) => isSame(old, value))) continue;
-        setCell(cells, id, [...values, value], entry);
-      }
-    }
-  }
+  return { column, alias, isView };
 }
 
 /** One occurrence of a table in a select. */
 export interface Source {
   /** Its name in the select, after those of the subqueries and views that lead to it. */
   readonly alias: string;
-  readonly rows: RowRead["rows"];
+  readonly rows: PackedRead["rows"];
   /** The place of each selected column in a row. */
   readonly places: Map<string, number>;
   /** The parts of keys that the condition fixes, as the server prints them. */
@@ -163,7 +70,7 @@ export interface Source {
 
 export function sourcesIn(
   dialect: Dialect,
-  { read }: Entry,
+  read: PackedRead | undefined,
   info: TableInfo,
   confined: readonly Key[] = [],
 ): Source[] {
@@ -175,15 +82,7 @@ export function sourcesIn(
   const views = new Set<string>();
   for (const [place, field] of fields.entries()) {
     if (!(field instanceof Column)) continue;
-    let column: Column = field;
-    let alias: string = column.table;
-    let isView = false;
-    while (SELECTED_COLUMNS.has(column.definition)) {
-      isView ||= column.origin !== undefined;
-      column = SELECTED_COLUMNS.get(column.definition)!;
-      alias += KEY_SEPARATOR + column.table;
-    }
-
+    const { column, alias, isView } = traceColumn(field);
     if (column.origin?.name !== name || column.origin.schema !== options.schema) continue;
     if (isView) views.add(alias);
     const create = () => ({
@@ -207,7 +106,7 @@ export function sourcesIn(
 /** Sets a source's key, and the parts of it that only the condition gives. */
 function findKey(
   dialect: Dialect,
-  read: RowRead,
+  read: PackedRead,
   info: TableInfo,
   source: Source,
   keys: Key[],
@@ -254,18 +153,13 @@ export async function printPins(
 }
 
 /** The text of a key in each row of a source; `undefined` if the select does not tell. */
-function idsIn(source: Source, key: Key): (string | undefined)[] | undefined {
+export function idsIn(source: Source, key: Key): (string | undefined)[] | undefined {
   const { places, pins, rows } = source;
   const isKnown = partsOf(key).every((name) => places.has(name) || pins.has(name));
   if (source.key === undefined || !isKnown) return undefined;
 
-  return rows.map((row) =>
-    idOf(key, (name) => places.has(name) ? row[places.get(name)!] : pins.get(name))
-  );
-}
-
-export function isSame(first: unknown, second: unknown): boolean {
-  if (first === second) return true;
-  const isValue = (cell: unknown) => cell !== null && cell !== undefined && cell !== OUTDATED;
-  return isValue(first) && isValue(second) && textOf(first) === textOf(second);
+  return rows.map((row) => {
+    const cells = unpackRow(row);
+    return idOf(key, (name) => places.has(name) ? cells[places.get(name)!] : pins.get(name));
+  });
 }
