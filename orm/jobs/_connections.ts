@@ -47,10 +47,18 @@ export class Notices {
 
   async #open(): Promise<LeasedConnection | undefined> {
     const pooled = await this.#db.reserve();
-    // A pooler would hand the listening session, and its notices, to other clients.
-    const isDirect = pooled instanceof LeasedConnection && pooled.connection.keepsStatements;
-    pooled.release();
-    return isDirect ? await pooled.openAnother() : undefined;
+    try {
+      if (!(pooled instanceof LeasedConnection) || pooled.isShared) return undefined;
+
+      // A pooler would hand the listening session, and its notices, to other clients. It cannot
+      // announce the process ID of a session that it has yet to choose.
+      const query = { text: "SELECT pg_backend_pid()", parameters: [] };
+      const { rows } = await pooled.execute(query, { wide: false });
+      if (rows[0]![0] !== pooled.processId) return undefined;
+    } finally {
+      pooled.release();
+    }
+    return await pooled.openAnother();
   }
 
   #release(): void {

@@ -75,6 +75,7 @@ export class EngineDriver extends PostgresDriver {
     super("postgres://postgres@localhost/postgres?sslmode=disable", postgresDialect, {
       // Loading the engine and opening its data is work of this process, and may take long.
       connectTimeoutMs: 0,
+      silenceTimeoutMs: 0,
       ...options,
       socket: () => this.#connect(() => open(path)),
     });

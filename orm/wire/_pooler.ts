@@ -24,6 +24,7 @@ const FIXED = ["integer_datetimes", "server_encoding", "server_version"];
  * Whether something other than the server has answered the login. Poolers make up a random process
  * ID, which is rarely one that a process could have. PgBouncer also reports the settings that it
  * tracks after the fixed ones, where the server mixes them. Neither sign costs a round trip.
+ * No setting depends on this: each one is read back.
  */
 export function isProxied({ processId, parameters }: Session): boolean {
   return processId < 0 || processId > MAX_PROCESS_ID || isPgBouncer(parameters);
@@ -43,6 +44,14 @@ export function restoreScript({ parameters }: Session): string {
     .join("");
 }
 
+/** For the settings that the driver asks for by itself, the reported values that do as well. */
+const EQUIVALENTS: ReadonlyMap<string, RegExp> = new Map([
+  ["datestyle=ISO", /^ISO\b/],
+  ["timezone=UTC", /^Etc\/UTC$/],
+  // The ORM reads the server's default style too.
+  ["intervalstyle=iso_8601", /^postgres$/],
+]);
+
 /** One argument of the setting `options`: `-c name=value` or `--name=value`. */
 const OPTION = /(?:^|\s)(?:-c\s*|--)(?<name>[^\s=]+)=(?<value>(?:\\.|[^\s\\])*)/gs;
 
@@ -59,23 +68,27 @@ export function refusedSetting(error: unknown, settings: Settings): string | und
   return hasOtherFlags ? undefined : name;
 }
 
-/** Returns the settings that may not have reached the server, by their names in lower case. */
-export function untrackedSettings({ options = "", ...named }: Settings = {}): Map<string, string> {
-  const settings = new Map<string, string>();
-  if (named.replication !== undefined) return settings;
+/** Returns the settings that a login has not shown to be in effect, by their names in lower case. */
+export function findUnconfirmed(
+  { options = "", ...named }: Settings,
+  { parameters }: Session,
+): Map<string, string> {
+  const asked = new Map<string, string>();
+  if (named.replication !== undefined) return asked;
 
+  const reported = new Map([...parameters].map(([name, value]) => [name.toLowerCase(), value]));
+  if (reported.has("datestyle")) asked.set("datestyle", "ISO");
   for (const { groups } of options.matchAll(OPTION)) {
     const name = groups!.name!.replaceAll("-", "_").toLowerCase();
-    settings.set(name, groups!.value!.replace(/\\(.)/gs, "$1"));
+    asked.set(name, groups!.value!.replace(/\\(.)/gs, "$1"));
   }
+  for (const [name, value] of Object.entries(named)) asked.set(name.toLowerCase(), String(value));
 
-  for (const [given, value] of Object.entries(named)) {
-    const name = given.toLowerCase();
-    // The ORM asks for this style, but reads the server's default too.
-    const isOptional = name === "intervalstyle" && value === "iso_8601";
-    if (isOptional || TRACKED.some((tracked) => tracked.toLowerCase() === name)) {
-      settings.delete(name);
-    } else settings.set(name, String(value));
+  for (const [name, value] of asked) {
+    const actual = reported.get(name);
+    if (actual === value || EQUIVALENTS.get(`${name}=${value}`)?.test(actual ?? "")) {
+      asked.delete(name);
+    }
   }
-  return settings;
+  return asked;
 }

@@ -198,7 +198,8 @@ export class BasicConnection implements AsyncDisposable {
   readonly #settings: ReadSettings;
   readonly #maxQueued: number;
   readonly #maxMessageBytes: number;
-  readonly #mayBePooled: boolean;
+  #mayBePooled: boolean;
+  #readCount = 0;
   #start = 0;
   #end = 0;
   #status = "I";
@@ -257,7 +258,7 @@ export class BasicConnection implements AsyncDisposable {
    *
    * @internal
    */
-  readonly resetScript: string;
+  resetScript: string;
   /**
    * When its pool cleans the session.
    *
@@ -357,6 +358,49 @@ export class BasicConnection implements AsyncDisposable {
         await types.lookUp?.(oids, parameters.get("server_version") ?? "", this.#queryCatalog),
       pauseUntil: (promise) => this.#gate = promise,
     };
+  }
+
+  /**
+   * Has each transaction make the settings that the login has lost, which only a pooler does.
+   *
+   * @internal
+   */
+  useLocalSettings(settings: LocalSettings): void {
+    this.localSettings = settings;
+    if (!this.#mayBePooled) this.resetScript += restoreScript(this.#session);
+    this.#mayBePooled = true;
+    this.#keepsStatements = false;
+  }
+
+  /**
+   * The options that lead to this connection's server.
+   *
+   * @internal
+   */
+  get serverOptions(): ConnectionOptions {
+    return this.#options;
+  }
+
+  /**
+   * A number that changes when something arrives; `undefined` unless the server owes a response. A
+   * COPY and a cursor outside a transaction may be waiting for the program instead.
+   *
+   * @internal
+   */
+  get awaitedRead(): number | undefined {
+    const { running } = this;
+    if (running === undefined || this.#writing || this.#gate !== undefined) return undefined;
+    if (running instanceof CursorOperation || effectsOf(running.text).copies) return undefined;
+    return this.#readCount;
+  }
+
+  /**
+   * Ends a connection that has gone silent.
+   *
+   * @internal
+   */
+  giveUp(): void {
+    this.#lose(new ConnectError("The server has stopped responding"));
   }
 
   /** Runs a query of the catalog ahead of everything that waits. */
@@ -1022,6 +1066,7 @@ export class BasicConnection implements AsyncDisposable {
         const count = await this.#transport.read(target);
         if (count === null) throw new ConnectError("The server closed the connection");
         this.#end += count;
+        this.#readCount++;
         this.#parse();
         if (this.#gate === undefined) this.#underWay.peekFront()?.paused();
 

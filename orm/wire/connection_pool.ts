@@ -13,6 +13,7 @@ import { hasChangedRole } from "./hosts.ts";
 import { refuseLeftovers } from "./lone_statements.ts";
 import { QuickReads, type ReadHistory } from "./_quick_reads.ts";
 import { DISPLACED, type ReadGroup, ReadGroups } from "./_read_groups.ts";
+import { SilenceWatch } from "./_silence_watch.ts";
 import type { PostgresConnection } from "./connection.ts";
 import {
   checkConnectionOptions,
@@ -52,6 +53,14 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
    */
   healthCheckAfterMs?: number;
   /**
+   * How soon a connection is closed that waits for a response which the server is not working on,
+   * as after a failover. A second connection asks the server, so a slow query goes on. If the server
+   * cannot be reached at all, up to twice `connectTimeoutMs` is added. 0 turns the check off.
+   *
+   * @default {30000}
+   */
+  silenceTimeoutMs?: number;
+  /**
    * How many quick reads of different callers may go out in one write on one connection; 1 for
    * none. That saves CPU time in the program and in the server. A read that is held up by another
    * is sent again on a connection of its own. If `max` is 1, waiting writes are sent together too.
@@ -86,6 +95,7 @@ const RULES: OptionRules<PoolOptions<never>> = {
   idleTimeoutMs: "nonNegative",
   maxLifetimeMs: "nonNegative",
   healthCheckAfterMs: "nonNegative",
+  silenceTimeoutMs: "nonNegative",
   pipelining: "nonNegative",
   reset: oneOf("auto", "always", "never"),
   onConnect: "function",
@@ -131,6 +141,8 @@ export interface PoolStatistics {
 const DUPLICATE_STATEMENT = "42P05";
 /** The default of the option `pipelining`. */
 const PIPELINING = 16;
+/** The default of the option `silenceTimeoutMs`. */
+const SILENCE_TIMEOUT_MS = 30_000;
 
 const noop = (): void => {};
 
@@ -181,6 +193,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   /** Whether the newest connection keeps statements prepared, which it does not behind a pooler. */
   keepsStatements = true;
   readonly #connect: (options: ConnectionOptions) => Promise<Connection>;
+  readonly #silence: SilenceWatch;
   readonly #max: number;
   readonly #slots = new Set<Slot<Connection>>();
   /** Those that nobody uses; the one used last is used next. */
@@ -209,7 +222,12 @@ export class ConnectionPool<Connection extends BasicConnection> {
   ) {
     options = bindCallbacks(options, ["onConnect", "onClose", ...CONNECTION_CALLBACKS]);
     this.#options = options;
-    this.#connect = connect;
+    this.#silence = new SilenceWatch(options.silenceTimeoutMs ?? SILENCE_TIMEOUT_MS, connect);
+    this.#connect = async (server) => {
+      const connection = await connect(server);
+      outsideTrace(() => this.#silence.add(connection));
+      return connection;
+    };
     this.connectionOptions = pickOptions(options, CONNECTION_RULES);
     this.#max = options.max ?? 10;
 
@@ -280,6 +298,10 @@ export class ConnectionPool<Connection extends BasicConnection> {
       slot.connection.destroy();
       return slot.connection.ended;
     }));
+
+    const { checking } = this.#silence;
+    const leftMs = endMs - systemClock.monotonic();
+    if (checking !== undefined && leftMs > 0) await deadline(checking, leftMs, noop);
   }
 
   /** Like {@linkcode share}, for a single statement, which may join a group of quick reads. */

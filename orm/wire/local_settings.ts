@@ -32,7 +32,8 @@ import type { MessageWriter } from "./writer.ts";
 
 /** Reads a setting and the schemas in effect, makes it for this statement, and reads both again. */
 const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, " +
-  "set_config($1, $2, true), current_schemas(false)::text";
+  "CASE WHEN current_setting($1, true) = $2 THEN $2 ELSE set_config($1, $2, true) END, " +
+  "current_schemas(false)::text";
 
 /** The settings without which a statement still reads and writes the same values. */
 const TUNING = /_timeout$|^(?:application_name|intervalstyle|extra_float_digits|bytea_output)$/i;
@@ -282,7 +283,7 @@ export async function ensureSettings<Connection extends BasicConnection>(
   try {
     const missing = await findMissing(connection, { signal, timeoutMs: connectTimeoutMs });
     if (missing.size > 0) {
-      connection.localSettings = new LocalSettings(missing, isPgBouncer(connection.parameters));
+      connection.useLocalSettings(new LocalSettings(missing, isPgBouncer(connection.parameters)));
     }
     connection.takeTouched();
     return connection;

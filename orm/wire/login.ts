@@ -2,7 +2,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { isDenial } from "../../_internal/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { DatabaseError } from "../errors.ts";
-import { isProxied, refusedSetting, untrackedSettings } from "./_pooler.ts";
+import { findUnconfirmed, refusedSetting } from "./_pooler.ts";
 import { type Session, startSession } from "./_startup.ts";
 import { type DialPlain, openTransport, placeOf, TlsError, type Transport } from "./_transport.ts";
 import { ConnectError, PostgresError } from "./errors.ts";
@@ -14,7 +14,7 @@ export interface Login {
   readonly options: ConnectionOptions;
   readonly transport: Transport;
   readonly session: Session;
-  /** The settings that a pooler has refused, or may have ignored. */
+  /** The settings that were asked for, and that the login has not reported as being in effect. */
   readonly doubtfulSettings: ReadonlyMap<string, string>;
 }
 
@@ -25,18 +25,15 @@ export async function logIn(
   dialPlain?: DialPlain,
 ): Promise<Login> {
   const settings = { ...options.settings };
-  let mayBePooled = options.prepare === false;
 
   for (;;) {
     try {
       const login = await negotiateTls({ ...options, settings }, signal, dialPlain);
-      mayBePooled ||= isProxied(login.session);
-      return { ...login, doubtfulSettings: untrackedSettings(mayBePooled ? options.settings : {}) };
+      return { ...login, doubtfulSettings: findUnconfirmed(options.settings ?? {}, login.session) };
     } catch (error) {
       const name = refusedSetting(error, settings);
       if (name === undefined) throw error;
       delete settings[name];
-      mayBePooled = true;
     }
   }
 }
