@@ -45,6 +45,8 @@ import {
 import { Check, overwrittenBy } from "./_write_check.ts";
 import { isRepeatable, type UniqueIndex } from "./_write_locks.ts";
 
+export type { Savepoint };
+
 /** Raw SQL after which a name may mean another table, a key another tenant's row, or a value be undone. */
 const CHANGES_MEANINGS =
   /^\s*(?:RESET|ALTER|DROP|ROLLBACK|SET\s+(?:(?:LOCAL|SESSION)\s+)*"?(?:search_path|SCHEMA|ROLE|AUTHORIZATION|\w+"?\.))|\bset_config\b/i;

@@ -84,11 +84,12 @@ export function findUnconfirmed(
   }
   for (const [name, value] of Object.entries(named)) asked.set(name.toLowerCase(), String(value));
 
-  for (const [name, value] of asked) {
-    const actual = reported.get(name);
-    if (actual === value || EQUIVALENTS.get(`${name}=${value}`)?.test(actual ?? "")) {
-      asked.delete(name);
-    }
-  }
-  return asked;
+  // The login has failed unless the encoding is UTF8, however that was spelt.
+  asked.delete("client_encoding");
+  return new Map([...asked].filter(([name, value]) => !satisfies(name, value, reported.get(name))));
+}
+
+/** Whether a session's value of a setting is the one that was asked for, or does as well. */
+export function satisfies(name: string, asked: string, actual: string | undefined): boolean {
+  return actual === asked || EQUIVALENTS.get(`${name}=${asked}`)?.test(actual ?? "") === true;
 }

@@ -184,6 +184,8 @@ ifAllowed.test("a pooler that does not know IntervalStyle is asked without it", 
           )
           : join(
             message("R", [0, 0, 0, 0]),
+            message("S", "IntervalStyle", "postgres"),
+            message("S", "TimeZone", "UTC"),
             message("K", [0, 0, 0, 1, 0, 0, 0, 2]),
             message("Z", [0x49]),
           ),

@@ -16,7 +16,7 @@ import {
   ScriptOperation,
   Settle,
 } from "./operations.ts";
-import { isPgBouncer } from "./_pooler.ts";
+import { isPgBouncer, satisfies } from "./_pooler.ts";
 import { addSettings, isControl, isEnd, originalPosition, type Piece } from "./script_settings.ts";
 import {
   changedSettings,
@@ -247,7 +247,8 @@ async function missingValue(
 
     // Another path may name a schema that is created later.
     const isPublic = name === "search_path" && /^"?public"?$/.test(value);
-    return before === after || (isPublic && schemasBefore === schemasAfter) ? undefined : after;
+    const isInEffect = satisfies(name, after!, before);
+    return isInEffect || (isPublic && schemasBefore === schemasAfter) ? undefined : after;
   } catch (cause) {
     const { code, message } = cause as DatabaseError;
     if (code === "aborted" ? deadline.signal?.aborted : code !== "unknown_outcome") throw cause;
