@@ -77,7 +77,7 @@ export type {
   WebSocketServerOptions,
   WithoutConstraints,
   WithRoute,
-} from "./web/core/mod.ts";
+} from "./web/mod.ts";
 export type {
   Bindings,
   ConnectionInfo,
