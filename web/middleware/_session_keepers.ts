@@ -3,6 +3,7 @@
  *
  * A visitor's requests overlap. So a request saves only what it has changed, on top of what the session
  * holds by then, and saves nothing if another request has destroyed or rotated the session meanwhile.
+ * Only a rotation may follow a rotation, and it starts a session of its own.
  */
 import { backoffMs } from "../../_internal/backoff.ts";
 import { isWorkerd } from "../../_internal/runtime.ts";
@@ -16,7 +17,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { callerClock, deadline, sleep } from "../../_internal/time.ts";
 import type { Signer } from "../_signer.ts";
-import { type Content, type Draft, merge } from "./_session_merge.ts";
+import { type Content, listNames, merge, mergeAfterRotation } from "./_session_merge.ts";
 import type { CustomSessionStore } from "./session.ts";
 
 /** A session as it is kept, in JSON. */
@@ -44,7 +45,7 @@ export interface Found extends Disposable {
    * `undefined` if the session has ended.
    */
   save(
-    content: Draft,
+    content: Content,
     isNewId: boolean,
     before?: Content,
   ): Promise<string | undefined> | string | undefined;
@@ -83,6 +84,13 @@ const RETRIES = { attempts: 50, baseMs: 1, maxMs: 100 } as const;
 
 /** Stands for an ended session. */
 const END_MARK = "{}";
+
+/** Stands for a session that has got a new id. It holds neither that id nor any value. */
+interface RotationMark {
+  version: 1;
+  /** The names of the values that the new session began with. */
+  keptNames: string[];
+}
 
 /** How long a response waits for a renewal to begin its write, in the first half of the TTL. */
 const RENEWAL_WAIT_MS = 500;
@@ -167,27 +175,48 @@ export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared:
   const textOf = (kept: Omit<Kept, "at">) => JSON.stringify({ at: callerClock.now(), ...kept });
   const newNonce = () => store.compareAndSet && crypto.getRandomValues(new Uint32Array(1))[0];
 
-  async function end(id: string): Promise<void> {
+  async function end(id: string, mark = END_MARK): Promise<void> {
     try {
-      if (needsMarks) await store.set(markOf(id), END_MARK, END_MARK_TTL_MS);
+      if (needsMarks) await store.set(markOf(id), mark, END_MARK_TTL_MS);
     } finally {
       // A full store refuses the mark, and must still log out.
       await store.delete(id);
     }
   }
 
-  /** Puts `text` under `savedId`, unless the session `id` has changed since it was `stored`. */
-  async function replace(id: string, stored: string, savedId: string, text: string) {
-    if (store.compareAndSet !== undefined && savedId === id) {
+  async function isMarked(id: string): Promise<boolean> {
+    return needsMarks && typeof await store.get(markOf(id)) === "string";
+  }
+
+  /** Puts `text` under `id`, unless the session has changed since it was `stored`. */
+  async function replace(id: string, stored: string, text: string) {
+    if (store.compareAndSet !== undefined) {
       return await store.compareAndSet(id, stored, text, ttlMs);
     }
 
+    await store.set(id, text, ttlMs);
+    const isOvertaken = await isMarked(id);
+    if (isOvertaken) await store.delete(id);
+    return !isOvertaken;
+  }
+
+  /** Puts `text` under `savedId` and ends the session `id`, unless that has changed meanwhile. */
+  async function rotate(
+    id: string,
+    stored: string,
+    savedId: string,
+    text: string,
+    keptNames: string[],
+  ) {
+    const mark = JSON.stringify({ version: 1, keptNames } satisfies RotationMark);
     await store.set(savedId, text, ttlMs);
     const isOvertaken = store.compareAndSet === undefined
-      ? needsMarks && typeof await store.get(markOf(id)) === "string"
-      : !await store.compareAndSet(id, stored, END_MARK, END_MARK_TTL_MS);
+      ? await isMarked(id)
+      : !await store.compareAndSet(id, stored, mark, END_MARK_TTL_MS);
+
     if (isOvertaken) await store.delete(savedId);
-    else if (savedId !== id) await end(id);
+    else if (needsMarks) await end(id, mark);
+    else if (store.compareAndSet === undefined) await store.set(id, mark, END_MARK_TTL_MS);
     return !isOvertaken;
   }
 
@@ -205,24 +234,38 @@ export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared:
 
       const savedId = isNewId ? newId() : id;
       text = textOf({ ...revised, nonce: newNonce() });
-      if (await replace(id, stored!, savedId, text)) return savedId;
+      const isSaved = isNewId
+        ? await rotate(id, stored!, savedId, text, listNames(revised.content))
+        : await replace(id, stored!, text);
+      if (isSaved) return savedId;
       if (needsMarks) return undefined;
       if (attempt > 0) await sleep(backoffMs(attempt, RETRIES));
     }
     throw new Error(`Cannot save the session: ${RETRIES.attempts} conflicts in a row`);
   }
 
-  function save(
+  async function save(
     id: string,
     before: Content,
-    after: Draft,
+    after: Content,
     isNewId: boolean,
     hasResponded: boolean,
   ) {
-    return update(id, isNewId, (current) => ({
+    const savedId = await update(id, isNewId, (current) => ({
       content: merge(before, after, current.content),
       cookieAt: hasResponded ? cookieAtOf(current) : undefined,
     }));
+    if (savedId !== undefined || !isNewId) return savedId;
+
+    const mark = await store.get(needsMarks ? markOf(id) : id);
+    const keptNames = tryParseJson<Partial<RotationMark> | null>(mark ?? END_MARK)?.keptNames;
+    return keptNames && await create(mergeAfterRotation(before, after, keptNames));
+  }
+
+  async function create(content: Content): Promise<string> {
+    const id = newId();
+    await store.set(id, textOf({ content }), ttlMs);
+    return id;
   }
 
   async function renew(
@@ -282,11 +325,7 @@ export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared:
         [Symbol.dispose]() {},
       };
     },
-    async create(content) {
-      const id = newId();
-      await store.set(id, textOf({ content }), ttlMs);
-      return id;
-    },
+    create,
   };
 }
 
@@ -294,6 +333,8 @@ export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared:
 interface InUse {
   requests: number;
   hasEnded: boolean;
+  /** If a rotation has ended it: the names of the values that the new session began with. */
+  keptNames?: string[] | undefined;
   /** The newest content that any of them has brought or saved. */
   latest: { at: number; text: string };
 }
@@ -329,11 +370,16 @@ export function inCookie(signer: Signer, name: string, lifetime: Lifetime): Keep
       if (latest.at > shared.latest.at) shared.latest = latest;
 
       const original = () => parse(text)!.content;
-      const save = (content: Draft, isNewId: boolean, before = original()) => {
+      const save = (content: Content, isNewId: boolean, before = original()) => {
+        if (isNewId && shared.keptNames !== undefined) {
+          return sign(textOf(newId(), mergeAfterRotation(before, content, shared.keptNames)));
+        }
         if (shared.hasEnded) return undefined;
+
         const merged = merge(before, content, parse(shared.latest.text)!.content);
         shared.latest = { at: callerClock.now(), text: textOf(isNewId ? newId() : id, merged) };
         shared.hasEnded = isNewId;
+        if (isNewId) shared.keptNames = listNames(merged);
         return sign(shared.latest.text);
       };
 
@@ -348,6 +394,7 @@ export function inCookie(signer: Signer, name: string, lifetime: Lifetime): Keep
         renew: () => save(original(), false),
         end() {
           shared.hasEnded = true;
+          shared.keptNames = undefined;
         },
         [Symbol.dispose]() {
           if (--shared.requests === 0) inUse.delete(id);

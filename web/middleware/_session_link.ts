@@ -56,8 +56,6 @@ export function checkStorable(name: string, value: unknown): void {
 }
 
 export class SessionLink {
-  /** The names of the values that the request has read. */
-  readonly readNames: Set<string> = new Set();
   /** The names of the values that the request has deleted since its last `save()`. */
   readonly deletedNames: Set<string> = new Set();
   /** Whether the request has looked at a value or a flash message. */
@@ -80,8 +78,6 @@ export class SessionLink {
   /** The first object that was read under each name. */
   #firstRead: Map<string, object> | undefined;
   #held: Map<object, Held> | undefined;
-  /** Whether the last write has thrown. It may still have reached the store. */
-  #isInDoubt = false;
   /** How the save at the middleware's end went. */
   #settling: "due" | "done" | "failed" = "due";
   /** Whether the last save that can set a cookie has begun. */
@@ -378,10 +374,7 @@ export class SessionLink {
 
     const json = jsonOf(session);
     const isRotated = this.#isRotated;
-    const isRepeated = this.#isInDoubt;
-    this.#isInDoubt = true;
-    const cookie = await this.#write(JSON.parse(json), isRotated, isRepeated);
-    this.#isInDoubt = false;
+    const cookie = await this.#write(JSON.parse(json), isRotated);
     if (cookie === undefined) return false;
 
     if (isRotated) this.#isRotated = false;
@@ -392,14 +385,8 @@ export class SessionLink {
     return true;
   }
 
-  async #write(
-    content: Content,
-    isNewId: boolean,
-    isRepeated: boolean,
-  ): Promise<string | undefined> {
-    // After a login, a value may be another user's, and must get no part of the old one.
-    const draft = isNewId ? content : { ...content, derived: this.readNames, isRepeated };
-    if (this.#found !== undefined) return await this.#found.save(draft, isNewId);
+  async #write(content: Content, isNewId: boolean): Promise<string | undefined> {
+    if (this.#found !== undefined) return await this.#found.save(content, isNewId);
     if (this.#cookie === undefined) return await this.#keeper.create(content);
 
     // A change that was made without knowing the stored values could overwrite them.
@@ -409,7 +396,7 @@ export class SessionLink {
     }
 
     using found = await this.#load();
-    return await found?.save(draft, isNewId, JSON.parse(this.#savedJson));
+    return await found?.save(content, isNewId, JSON.parse(this.#savedJson));
   }
 }
 

@@ -216,7 +216,6 @@ export class Session<Values extends object = Record<string, unknown>> {
    */
   get<Name extends keyof Values & string>(name: Name): Values[Name] | undefined {
     this.#noteRead();
-    this.#link?.readNames.add(name);
     const value = this.#content.values[name];
     const isObject = typeof value === "object" && value !== null;
     if (isObject) this.#link?.noteObject(name, value);
@@ -507,8 +506,8 @@ export class MemorySessionStore implements CustomSessionStore {
  * lives on while it is used, and its cookie keeps scripts and other sites away by default. Responses
  * that set the cookie are marked `private`. A request saves only the values that it has changed, and
  * nothing if another has destroyed or rotated the session meanwhile: if it has changed a value, it
- * then fails with 409. Of two concurrent changes to one value, the later wins, unless both only add or
- * remove members or items. A deleted value is not brought back by a request that had read it.
+ * then fails with 409. Of two concurrent changes to one value, the later save wins, unless the other
+ * has deleted it. Two concurrent rotations, as in a double click on a login, each get a session.
  *
  * A response gets `Vary: Cookie` if its request has read the session, or if its body is a stream that
  * still could. It is then `private`, unless its `Cache-Control` has `public` or `s-maxage`.

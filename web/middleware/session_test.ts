@@ -176,6 +176,7 @@ for (const [name, options] of Object.entries({ store: {}, cookie: { keys: KEYS }
   for (const [late, change] of Object.entries(LATE)) {
     Deno.test(`\`session()\` with a ${name} drops ${late} after the session's end`, async () => {
       for (const end of ["destroy", "rotate"] as const) {
+        if (end === "rotate" && late === "a rotation") continue;
         const { ask, logIn, read } = overlapping(options);
         const cookie = await logIn();
         const slow = await ask(cookie, async (session) => {

@@ -34,74 +34,57 @@ async function afterRace(options, initial, earlier, later) {
 const add = (fields) => (session) => session.set("v", { ...session.get("v"), ...fields });
 const push = (item) => (session) => session.get("v").items.push(item);
 const replace = (value) => (session) => session.set("v", value);
-const remove = (name) => (session) => delete session.get("v")[name];
+const drop = (session) => session.delete("v");
+const count = (session) => session.set("v", session.get("v") + 1);
+const rotating = (change) => (session) => {
+  session.rotate();
+  change(session);
+};
+const keep = () => {};
 
-Deno.test("concurrent requests keep each other's changes inside a session's value", async () => {
-  const cases = [
-    [{ a: 1 }, add({ b: 2 }), add({ c: 3 }), { a: 1, b: 2, c: 3 }],
-    [undefined, add({ b: 2 }), add({ constructor: 3 }), { b: 2, constructor: 3 }],
-    [{ a: 1 }, remove("a"), add({ b: 3 }), { b: 3 }],
-    [{ a: 1 }, add({ b: 3 }), remove("a"), { b: 3 }],
-    [{ a: 1, b: 2 }, remove("a"), remove("b"), {}],
-    [{ a: 1 }, add({ b: 2 }), add({ b: 2, c: 3 }), { a: 1, b: 2, c: 3 }],
-    [{ items: [1] }, push(2), push(3), { items: [1, 2, 3] }],
-    [{ items: [1] }, push(2), push(2), { items: [1, 2, 2] }],
-    [{ items: [1] }, push(1), push(1), { items: [1, 1, 1] }],
-    [{ items: [1, 2] }, add({ items: [2] }), push(3), { items: [2, 3] }],
-    [{ items: [1, 2] }, push(3), add({ items: [2] }), { items: [2, 3] }],
-    [{ items: [1, 2] }, add({ items: [2] }), add({ items: [2] }), { items: [2] }],
-    [{ items: [1] }, add({ items: [0, 1] }), push(2), { items: [0, 1, 2] }],
-    [{ items: [1] }, remove("items"), push(2), {}],
-    [{ items: [1] }, push(2), remove("items"), {}],
-  ];
-  for (const options of [{}, { keys: ["sixteen characters"] }]) {
-    for (const [initial, earlier, later, expected] of cases) {
-      assertEquals(await afterRace(options, initial, earlier, later), expected);
+const KEEPERS = {
+  "memory": () => ({}),
+  "a cookie": () => ({ keys: ["sixteen characters"] }),
+  "a shared store": () => ({ store: new Map() }),
+  "a store with compareAndSet()": () => {
+    const store = new Map();
+    store.compareAndSet = (id, expected, data) =>
+      store.get(id) === expected && !!store.set(id, data);
+    return { store };
+  },
+};
+
+/** A name, the first value, the earlier and the later change, and the later request's result. */
+const RACES = [
+  ["a coupon is added twice", { items: [] }, push("TEN"), push("TEN"), { items: ["TEN"] }],
+  ["two items are added", { items: [1] }, push(2), push(3), { items: [1, 3] }],
+  ["two members are added", { a: 1 }, add({ b: 2 }), add({ c: 3 }), { a: 1, c: 3 }],
+  ["two items are removed", [1, 2], replace([1]), replace([2]), [2]],
+  ["another name is set", 1, count, (session) => session.set("other", 1), 2],
+  ["a change follows a delete", 1, drop, count, null],
+  ["a replacement follows a delete", 1, drop, replace(5), null],
+  ["a delete follows a change", 1, count, drop, null],
+  ["a rotation follows a change", 1, count, rotating(keep), 2],
+  [
+    "a login is clicked twice",
+    undefined,
+    rotating(replace("ada")),
+    rotating(replace("ada")),
+    "ada",
+  ],
+  ["two users log in", undefined, rotating(replace("ada")), rotating(replace("bob")), "bob"],
+  ["a rotation follows a login", undefined, rotating(replace("ada")), rotating(keep), null],
+  ["a second rotation keeps what it loaded", 1, rotating(count), rotating(keep), 1],
+  ["a second rotation follows a delete", 1, rotating(drop), rotating(keep), null],
+];
+
+for (const [keeper, makeOptions] of Object.entries(KEEPERS)) {
+  Deno.test(`a session in ${keeper} holds only what some request wrote`, async () => {
+    for (const [name, initial, earlier, later, expected] of RACES) {
+      assertEquals(await afterRace(makeOptions(), initial, earlier, later), expected, name);
     }
-  }
-});
-
-Deno.test("a session's value is never a mixture of changes that exclude each other", async () => {
-  const member = { id: 1, role: "member" };
-  const logIn = (session) => (session.rotate(), add({ id: 2 })(session));
-  const cases = [
-    [{ total: 0 }, add({ a: 1, total: 1 }), add({ b: 2, total: 2 }), { b: 2, total: 2 }],
-    [{ id: 1 }, add({ isAdmin: true }), replace({ id: 2 }), { id: 2 }],
-    [{ id: 1 }, add({ isAdmin: true }), logIn, { id: 2 }],
-    [{}, add({ at: [1, 2] }), add({ at: [3, 4] }), { at: [3, 4] }],
-    [{ items: [1] }, push(2), add({ items: [3] }), { items: [3] }],
-    [member, add({ id: 2 }), add({ role: "admin" }), { id: 1, role: "admin" }],
-    [member, add({ role: "admin" }), add({ id: 2 }), { id: 2, role: "member" }],
-    [{ id: 1 }, add({ isAdmin: true }), add({ id: 2 }), { id: 2 }],
-    [{ id: 1 }, add({ id: 2 }), add({ isAdmin: true }), { id: 1, isAdmin: true }],
-    [{ id: 1, items: [] }, add({ id: 2 }), push("admin"), { id: 1, items: ["admin"] }],
-    [{ a: { id: 1 } }, add({ a: { id: 2 } }), add({ b: 1 }), { a: { id: 1 }, b: 1 }],
-    [{ a: [{ id: 1 }] }, add({ a: [{ id: 2 }] }), add({ b: 1 }), { a: [{ id: 1 }], b: 1 }],
-    [{ a: null }, add({ a: { id: 2 } }), add({ a: { b: 1 } }), { a: { b: 1 } }],
-    [{}, add({ a: { id: 2 } }), add({ a: { b: 1 } }), { a: { b: 1 } }],
-    [{ total: 0 }, add({ a: 1, total: 1 }), add({ b: 1, total: 1 }), { b: 1, total: 1 }],
-  ];
-  for (const [initial, earlier, later, expected] of cases) {
-    assertEquals(await afterRace({}, initial, earlier, later), expected);
-  }
-});
-
-Deno.test("a deleted session value is not brought back by a change to it", async () => {
-  const drop = (session) => session.delete("v");
-  const count = (session) => session.set("v", session.get("v") + 1);
-  const cases = [
-    [{ seen: 0 }, drop, add({ seen: 1 }), null],
-    [{ seen: 0 }, add({ seen: 1 }), drop, null],
-    [{ items: [] }, drop, push(1), null],
-    [1, drop, count, null],
-    [{ id: 1 }, drop, replace({ id: 2 }), { id: 2 }],
-  ];
-  for (const options of [{}, { keys: ["sixteen characters"] }]) {
-    for (const [initial, earlier, later, expected] of cases) {
-      assertEquals(await afterRace(options, initial, earlier, later), expected);
-    }
-  }
-});
+  });
+}
 
 Deno.test("a save that is repeated after its reply was lost adds an item once", async () => {
   const lostReplies = [() => false, () => Promise.reject(new Error("Connection reset"))];
