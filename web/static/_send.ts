@@ -76,12 +76,51 @@ export async function sendFile(
   if (!info.isFile) return plain(404);
   const size = info.size;
   const validators = await makeValidators(variant, info, options.etag ?? "auto");
+  const head = makeHead(request, {
+    size,
+    validators,
+    type: typeOf(askedPath, options.contentTypes, lookUpType),
+    cacheControl: cacheControlOf(askedPath, original.size, options.cacheControl),
+    coding: variant.coding,
+    varies,
+  }, options);
+  if (head instanceof Response) return head;
+
+  const { status, headers, parts } = head;
+  const chunkBytes = Math.max(1, options.chunkBytes ?? CHUNK_BYTES);
+  const [part] = parts;
+  if (parts.length === 1 && part !== undefined && !(part instanceof Uint8Array)) {
+    const whole = part.length <= Math.min(chunkBytes, CHUNK_BYTES)
+      ? readNow(file, part)
+      : undefined;
+    if (whole !== undefined) return withFields(responseOwning(whole, { status }), headers);
+  }
+  const identity: FileIdentity = { path: variant.path, dev: info.dev, ino: info.ino, size };
+  return withFields(new Response(fileStream(identity, parts, chunkBytes), { status }), headers);
+}
+
+/** The facts about a file or a blob that decide the status and the headers. */
+interface Representation {
+  size: number;
+  validators: Validators;
+  type: string;
+  cacheControl: string | undefined;
+  coding?: Coding | undefined;
+  /** Whether there are variants with other codings. */
+  varies?: boolean;
+}
+
+/** Applies conditions and ranges. Returns a whole response if it needs none of the content. */
+export function makeHead(
+  request: Request,
+  { size, validators, type, cacheControl, coding, varies }: Representation,
+  options: ServeFileOptions,
+): Response | { status: number; headers: FieldList; parts: Part[] } {
   const headers = new FieldList();
   if (validators.etag !== undefined) headers.set("etag", validators.etag);
   if (validators.mtimeMs !== undefined) {
     headers.set("last-modified", new Date(validators.mtimeMs).toUTCString());
   }
-  const cacheControl = cacheControlOf(askedPath, original.size, options.cacheControl);
   if (cacheControl !== undefined) headers.set("cache-control", cacheControl);
   if (varies) headers.set("vary", "Accept-Encoding");
 
@@ -92,11 +131,10 @@ export async function sendFile(
     return withFields(new Response(null, { status: 304 }), headers);
   }
 
-  const type = typeOf(askedPath, options.contentTypes, lookUpType);
   headers.set("content-type", type);
   headers.set("x-content-type-options", "nosniff");
   headers.set("accept-ranges", "bytes");
-  if (variant.coding !== undefined) headers.set("content-encoding", variant.coding);
+  if (coding !== undefined) headers.set("content-encoding", coding);
 
   let ranges: ByteRange[] | undefined;
   // Only GET has ranges (RFC 9110, section 14.2).
@@ -114,20 +152,10 @@ export async function sendFile(
   const status = ranges === undefined ? 200 : 206;
   applyHeaders(headers, options.headers);
   if (request.method === "HEAD") return withFields(new Response(null, { status }), headers);
-
-  const chunkBytes = Math.max(1, options.chunkBytes ?? CHUNK_BYTES);
-  const [part] = parts;
-  if (parts.length === 1 && part !== undefined && !(part instanceof Uint8Array)) {
-    const whole = part.length <= Math.min(chunkBytes, CHUNK_BYTES)
-      ? readNow(file, part)
-      : undefined;
-    if (whole !== undefined) return withFields(responseOwning(whole, { status }), headers);
-  }
-  const identity: FileIdentity = { path: variant.path, dev: info.dev, ino: info.ino, size };
-  return withFields(new Response(fileStream(identity, parts, chunkBytes), { status }), headers);
+  return { status, headers, parts };
 }
 
-function withFields(response: Response, headers: FieldList): Response {
+export function withFields(response: Response, headers: FieldList): Response {
   return withCheckedFields(response, headers.toArray());
 }
 
@@ -206,7 +234,7 @@ function partsOf(
   return parts;
 }
 
-function cacheControlOf(
+export function cacheControlOf(
   path: string,
   sizeBytes: number,
   rule: string | CacheRule | false | undefined,
@@ -217,7 +245,7 @@ function cacheControlOf(
   return unawaited((rule ?? defaultCacheRule)({ path, name, sizeBytes }));
 }
 
-function typeOf(
+export function typeOf(
   path: string,
   types: Readonly<Record<string, string>> | undefined,
   lookUp: TypeLookup,

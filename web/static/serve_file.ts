@@ -1,3 +1,4 @@
+import { sendBlob } from "./_send_blob.ts";
 import { answerWithFile } from "./answer_with_file.ts";
 import type { ServeFileOptions } from "./types.ts";
 
@@ -9,8 +10,12 @@ export { FileChangedError } from "./_stream.ts";
  *
  * 405 for other methods, 404 when there is no such regular file, 403 when it may not be read, 412
  * and 304 by the request's conditions, 416 with the size in Content-Range when no range can
- * be satisfied. `path` is trusted: never build it from a request (that is what
+ * be satisfied. A path is trusted: never build it from a request (that is what
  * {@linkcode staticFiles} does).
+ *
+ * `source` is a path, bytes or a `Blob`. The last two get a hash of their content as the ETag, and a
+ * `File` also gives its name and time. `ETag`, `Last-Modified` and `Content-Type` in `headers` take
+ * the place of these, also in conditions. Bytes are copied and hashed for each call, a `Blob` once.
  *
  * The body holds no file until it is read, reads at most `chunkBytes` at a time, and fails with
  * {@linkcode FileChangedError} when the file is replaced or becomes shorter than was announced.
@@ -34,8 +39,12 @@ export { FileChangedError } from "./_stream.ts";
  */
 export async function serveFile(
   request: Request,
-  path: string,
+  source: string | Uint8Array | ArrayBuffer | Blob,
   options: ServeFileOptions = {},
 ): Promise<Response> {
-  return await answerWithFile(request, path, options);
+  if (source instanceof Blob) return await sendBlob(request, source, options);
+  if (source instanceof Uint8Array || source instanceof ArrayBuffer) {
+    return await sendBlob(request, new Blob([source as BlobPart]), options);
+  }
+  return await answerWithFile(request, source, options);
 }
