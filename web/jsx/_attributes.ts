@@ -2,6 +2,7 @@
 import {
   type AttributeKind,
   BLOCKED_URL,
+  canRunCode,
   escapeMarkup,
   type Escaper,
   escaperFor,
@@ -13,8 +14,15 @@ import {
 } from "../template/escaping.ts";
 import { SafeContent } from "../template/safe_content.ts";
 import { type Kind, kindOf } from "./_attribute_kind.ts";
-import { warnOfHandler, warnOfName, warnOfSrcset, warnOfUrl, withWarning } from "./_blocked.ts";
-import { escapeCss, isValueWithStrings, withUnit } from "./_css.ts";
+import {
+  warnOfCss,
+  warnOfHandler,
+  warnOfName,
+  warnOfSrcset,
+  warnOfUrl,
+  withWarning,
+} from "./_blocked.ts";
+import { writeDeclarations } from "./_css.ts";
 import { attributeName } from "./_names.ts";
 
 const NOT_ATTRIBUTES: ReadonlySet<string> = new Set(["children", "key", "ref"]);
@@ -22,12 +30,8 @@ const NOT_ATTRIBUTES: ReadonlySet<string> = new Set(["children", "key", "ref"]);
 const VALID_NAME = /^[a-z_:@][\w:.@-]*$/i;
 /** A path on the same site with nothing to encode, which most links are. */
 const PLAIN_PATH = /^\/[\w\-.~/?=#]*$/;
-const CSS_PROPERTY = /^-{0,2}[a-z][\w-]*$/i;
-/** Browsers skip these at the start of an address, and some of them within its scheme. */
-// deno-lint-ignore no-control-regex
-const SKIPPED_IN_URL = /^[\u0000-\u0020]+|[\t\n\r]/g;
-/** Any `data:` but a bitmap can be loaded as a script or a document. */
-const RUNS_CODE = /^(?:(?:java|vb|live)script:|data:(?!image\/(?:avif|gif|jpeg|png|webp)[;,]))/i;
+/** The start of a `<meta>` content that redirects, up to its address. */
+const REFRESH = /^\s*[\d.]+[\s;,]+(?:url\s*=\s*)?["']?/i;
 
 /** Writes one attribute of one tag. */
 export interface AttributeWriter {
@@ -44,12 +48,8 @@ function withoutValue(write: AttributeWriter["write"]): AttributeWriter {
   return { write, start: "", escape: toText };
 }
 
-/**
- * Returns the writer of a prop on an element, whose name is in lower case.
- *
- * @param isRefresh Whether the element is a `<meta>` whose content can redirect.
- */
-export function attributeWriter(element: string, prop: string, isRefresh = false): AttributeWriter {
+/** Returns the writer of a prop on an element, whose name is in lower case. */
+export function attributeWriter(element: string, prop: string): AttributeWriter {
   if (NOT_ATTRIBUTES.has(prop)) return withoutValue(() => "");
   if (prop === "dangerouslySetInnerHTML") return withoutValue(refuseInnerHtml);
   if (!VALID_NAME.test(prop)) {
@@ -68,7 +68,7 @@ export function attributeWriter(element: string, prop: string, isRefresh = false
   const whenFalse = hasWords ? `${start}false"` : "";
   const kind = kindOf(element, lowerCase);
   const place = `<${element} ${name}>`;
-  const escape = valueEscaper(kind === "metaContent" && !isRefresh ? "plain" : kind, place);
+  const escape = valueEscaper(element, kind, place);
   const write = (value: unknown): string => {
     if (typeof value === "string") return start + escape(value) + '"';
     if (value === undefined || value === null) return "";
@@ -87,18 +87,22 @@ function refuseInnerHtml(): never {
   throw new TypeError("Cannot write dangerouslySetInnerHTML: pass safeHtml(html) as a child");
 }
 
-function templateEscaper(attribute: AttributeKind): Escaper {
-  const found = escaperFor({ ...TEXT, html: "value", delimiter: '"', attribute });
+function templateEscaper(element: string, attribute: AttributeKind): Escaper {
+  const found = escaperFor({ ...TEXT, html: "value", delimiter: '"', element, attribute });
   // Templates allow these attributes only as literals, which JSX cannot tell from variables.
   return typeof found === "string" ? (value) => escapeMarkup(toText(value)) : found.escape;
 }
 
-function valueEscaper(kind: Kind, place: string): Escaper {
+function valueEscaper(element: string, kind: Kind, place: string): Escaper {
   if (kind === "guess" || kind === "guessedList") {
-    return withWarning((value) => escapeGuess(value, kind === "guessedList"), warnOfUrl, place);
+    return withWarning(
+      (value) => escapeGuess(value, element, kind === "guessedList"),
+      warnOfUrl,
+      place,
+    );
   }
 
-  const escape = templateEscaper(kind);
+  const escape = templateEscaper(element, kind);
   const escapeUrl = withWarning(escape, warnOfUrl, place);
   switch (kind) {
     case "plain":
@@ -116,26 +120,33 @@ function valueEscaper(kind: Kind, place: string): Escaper {
         return escape(value);
       };
     case "css": {
-      const escapeValue: Escaper = (value) => escapeCss(value, escape, place);
-      return (value) =>
-        isStyleObject(value) ? declarations(value, escapeValue) : escapeValue(value);
+      const escapeText = withWarning(escape, warnOfCss, place);
+      return (value) => isStyleObject(value) ? writeDeclarations(value, place) : escapeText(value);
     }
     case "metaContent":
+      return withWarning(escapeMetaContent, warnOfUrl, place);
     case "animation":
-      // A template's author would write a redirect as a literal.
+      // A template's author would write such an address as a literal.
       return (value) => isTrusted(value, "url") ? escapeMarkup(value.text) : escapeUrl(value);
     default:
       return escape;
   }
 }
 
-function escapeGuess(value: unknown, isList: boolean): string {
+function escapeGuess(value: unknown, element: string, isList: boolean): string {
   const text = toText(value);
   if (isTrusted(value, "url") || (isList && isTrusted(value, "srcset"))) return escapeMarkup(text);
 
-  const urls = isList ? text.split(",") : [text];
-  const runsCode = urls.some((url) => RUNS_CODE.test(url.replace(SKIPPED_IN_URL, "")));
-  return runsCode ? BLOCKED_URL : escapeMarkup(text);
+  // Each piece keeps its comma, which may be the end of a `data:` address's type.
+  const urls = isList ? text.split(/(?<=,)/) : [text];
+  return urls.some((url) => canRunCode(url, element)) ? BLOCKED_URL : escapeMarkup(text);
+}
+
+function escapeMetaContent(value: unknown): string {
+  const text = toText(value);
+  const start = REFRESH.exec(text)?.[0];
+  const runsCode = start !== undefined && canRunCode(text.slice(start.length), "meta");
+  return runsCode && !isTrusted(value, "url") ? BLOCKED_URL : escapeMarkup(text);
 }
 
 function escapePlain(value: unknown): string {
@@ -145,21 +156,4 @@ function escapePlain(value: unknown): string {
 
 function isStyleObject(value: unknown): value is object {
   return typeof value === "object" && !(value instanceof SafeContent) && !Array.isArray(value);
-}
-
-function declarations(style: object, escape: Escaper): string {
-  const written: string[] = [];
-  for (const [key, value] of Object.entries(style)) {
-    const isAbsent = value === undefined || value === null || value === false || value === "";
-    if (isAbsent || !CSS_PROPERTY.test(key)) continue;
-
-    // Custom properties are case-sensitive.
-    const isCustom = key.startsWith("--");
-    const property = isCustom ? key : key.replace(/[A-Z]/g, "-$&").toLowerCase();
-    // A custom property can end up where a string is an address, as in `image-set()`.
-    const hasStrings = !isCustom && typeof value === "string" && isValueWithStrings(value);
-    const sized = !isCustom && typeof value === "number" ? withUnit(property, value) : value;
-    written.push(`${property}:${hasStrings ? escapeMarkup(value) : escape(sized)}`);
-  }
-  return written.join(";");
 }

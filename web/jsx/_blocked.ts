@@ -23,7 +23,7 @@ export const warnOfHandler: Warning = warning(
 export const warnOfName: Warning = warning("blocked an attribute", "Give it a valid name");
 
 /** Returns whether an escaper has written its placeholder instead of `value`. */
-export function isBlocked(written: string, value: unknown): boolean {
+function isBlocked(written: string, value: unknown): boolean {
   return (written === "blocked" || written.includes(BLOCKED_URL)) && written !== toText(value);
 }
 

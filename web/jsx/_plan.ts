@@ -11,7 +11,7 @@ import {
   type TagNode,
   type TemplateNode,
 } from "./_parse_template.ts";
-import { isHttpEquiv, Tag } from "./_tag.ts";
+import { Tag } from "./_tag.ts";
 
 /**
  * Fixed markup, in the two forms that can be needed. Each concatenation costs an allocation and
@@ -115,7 +115,7 @@ class Planner {
   #addTag(node: TagNode): void {
     const tag = Tag.named(node.name);
     const isWrittenWhole = tag.isRaw || tag.dropsFirstNewline || mayHoldTime(node, this.#values) ||
-      attributesOf(node, this.#values).some(({ name }) => name === "children" || isHttpEquiv(name));
+      attributesOf(node, this.#values).some(({ name }) => name === "children");
     if (isWrittenWhole) return this.#addStep("element", -1, undefined, node);
 
     this.#markup.push(tag.start);

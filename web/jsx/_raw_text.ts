@@ -8,7 +8,7 @@ import {
   scanText,
   TEXT,
 } from "../template/escaping.ts";
-import { escapeCss } from "./_css.ts";
+import { warnOfCss, warnOfUrl, withWarning } from "./_blocked.ts";
 
 /** The first `type` of a start tag that we wrote, which is the one that a browser uses. */
 const TYPE_ATTRIBUTE = /^<\w+(?: [^ =>]+(?:="[^"]*")?)*? type(?:="(?<type>[^"]*)")?[ >]/;
@@ -32,7 +32,9 @@ export function rawText(start: Context, values: readonly unknown[]): string {
 
     const found = escaperFor(after(context, unscanned));
     if (typeof found === "string") throw cannotWrite(element, found);
-    html += content === "css" ? escapeCss(value, found.escape, "<style>") : found.escape(value);
+    const warn = found.context.code.startsWith("url") ? warnOfUrl : warnOfCss;
+    const escape = content === "css" ? withWarning(found.escape, warn, "<style>") : found.escape;
+    html += escape(value);
     context = found.context;
     unscanned = "";
   }

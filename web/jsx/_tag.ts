@@ -1,7 +1,7 @@
 import { DROPS_FIRST_NEWLINE, toText } from "../template/escaping.ts";
 import { isTimeInput, timeInputText } from "../template/time_inputs.ts";
 import { type AttributeWriter, attributeWriter } from "./_attributes.ts";
-import { attributeName, VOID_ELEMENTS } from "./_names.ts";
+import { VOID_ELEMENTS } from "./_names.ts";
 
 /** The props of an element. */
 export type Props = Readonly<Record<string, unknown>>;
@@ -68,23 +68,16 @@ export class Tag {
 
   /** Returns the whole start tag. */
   open(props: Props): string {
-    const isRefresh = this.element === "meta" && mayRefresh(props);
     if (this.element === "input") props = withTimeTexts(props);
 
     let html = "";
     for (const prop in props) {
       // In this form the engine needs neither a list of the keys nor a search for each.
       if (prop === "children" || !hasOwnProperty.call(props, prop)) continue;
-      const writer = isRefresh ? attributeWriter(this.element, prop, true) : this.writerOf(prop);
-      html += writer.write(props[prop]);
+      html += this.writerOf(prop).write(props[prop]);
     }
     return html === "" ? this.#bare : this.start + html + ">";
   }
-}
-
-/** Returns whether a prop decides what the `content` of a `<meta>` means. */
-export function isHttpEquiv(prop: string): boolean {
-  return attributeName(prop) === "http-equiv";
 }
 
 /** Writes Temporal's values as the type of an input takes them. */
@@ -106,12 +99,6 @@ function withTimeTexts(props: Props): Props {
     written[name] = timeInputText(type, text);
   }
   return written;
-}
-
-function mayRefresh(props: Props): boolean {
-  return Object.keys(props).some((prop) =>
-    isHttpEquiv(prop) && /refresh/i.test(toText(props[prop]))
-  );
 }
 
 function remember<T>(cache: Map<string, T>, maxSize: number, name: string, value: T): T {

@@ -166,7 +166,7 @@ export type GlobalAttributes = Handlers<ElementEvent> & {
   role: string;
   slot: string;
   spellcheck: boolean | "true" | "false";
-  style: Style | SafeContent;
+  style: string | Style | SafeContent;
   tabindex: Numeric;
   title: string;
   translate: "yes" | "no";

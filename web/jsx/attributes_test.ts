@@ -1,10 +1,10 @@
 // @ts-nocheck: tests need no type annotations
 /** The attributes in which JSX differs from the templates, since it cannot tell a literal. */
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { escapeMarkup } from "../template/escaping.ts";
 import { TemplateSet } from "../template/mod.ts";
 import { jsxAttr, jsxTemplate } from "./jsx_runtime.ts";
-import { createElement as h, safeCss, safeJs, safeUrl } from "./mod.ts";
+import { createElement as h, safeJs, safeUrl } from "./mod.ts";
 
 function assertWritten(tag, name, value, expected = value) {
   assertEquals(
@@ -33,7 +33,7 @@ Deno.test("JSX blocks a scheme that runs code in such an attribute", () => {
     "javascript:go()",
     "\x01 JaVa\tScRiPt:go()",
     "vbscript:go",
-    "data:,go()",
+    "data:text/javascript,go()",
     "data:image/svg+xml,a",
   ];
   for (const [tag, name] of GUESSED) {
@@ -87,66 +87,84 @@ Deno.test("JSX guards the handlers that libraries run", () => {
   }
 });
 
-Deno.test("JSX takes `<meta content>` for a redirect only beside `http-equiv`", () => {
-  const content = "3, 2, 1: go";
+const BLOCKED = "about:invalid#blocked";
+const SVG = "data:image/svg+xml;base64,PHN2Zy8+";
+
+Deno.test("JSX and templates block only what can run code", () => {
   const cases = [
-    ["name", "description", content],
-    ["http-equiv", "default-style", content],
-    ["http-equiv", "Refresh", "blocked"],
-    ["httpEquiv", "refresh", "blocked"],
+    ["a", "href", "webcal://shop.example/a.ics"],
+    ["a", "href", "sms:112"],
+    ["a", "href", "data:text/csv,a"],
+    ["img", "src", "cid:logo"],
+    ["img", "src", "data:image/png;base64,AA=="],
+    ["img", "src", SVG],
+    ["img", "srcset", `${SVG} 2x`],
+    ["link", "href", SVG],
+    ["td", "style", "text-align: right; background: url('/a.png')"],
+    ["td", "style", "background: url(javascript:go())", "blocked"],
+    ["a", "href", SVG, BLOCKED],
+    ["a", "href", "data:image/svg", BLOCKED],
+    ["iframe", "src", SVG, BLOCKED],
+    ["iframe", "src", "data:text/html,a", BLOCKED],
+    ["object", "data", "DATA:application/xhtml+xml,a", BLOCKED],
+    ["script", "src", "data:,go()", BLOCKED],
   ];
-  for (const [name, value, expected] of cases) {
-    const metas = [
-      h("meta", { [name]: value, content }),
-      h("meta", { content, [name]: value }),
-      jsxTemplate([`<meta content="${content}" ${name}="${value}">`]),
-      jsxTemplate(["<meta ", " ", ">"], jsxAttr("content", content), jsxAttr(name, value)),
-    ];
-    for (const meta of metas) assertEquals(/content="(.*?)"/.exec(meta)[1], expected, name);
+  for (const [tag, name, value, expected = value] of cases) {
+    const templates = new TemplateSet();
+    templates.add("page", `<i style="top:0"></i><${tag} ${name}="{{.}}"></${tag}>`);
+    for (const page of [String(h(tag, { [name]: value })), templates.render("page", value)]) {
+      assertStringIncludes(page, `<${tag} ${name}="${escapeMarkup(expected)}">`);
+    }
   }
 });
 
-Deno.test("JSX allows the CSS functions that only compute a value", () => {
+Deno.test("JSX blocks a redirect in `<meta>` only if it can run code", () => {
+  const cases = [["0; url=/home"], ["JavaScript: a guide"], ["0;URL='javascript:go()'", BLOCKED]];
+  for (const [content, expected = content] of cases) {
+    const metas = [
+      h("meta", { content }),
+      jsxTemplate(["<meta ", ">"], jsxAttr("content", content)),
+    ];
+    for (const meta of metas) assertEquals(String(meta), `<meta content="${expected}">`);
+  }
+});
+
+Deno.test("A CSS value never adds a declaration, in a style object or a template", () => {
   const allowed = [
-    "rgb(1, 2, 3)",
     "RGB(0 0 0 / 50%)",
-    "var(--fg)",
     "var( --a, var(--b, red))",
     "calc((100% - 2px) * 3)",
-    "translateX(2px) rotate(1turn)",
-    "linear-gradient(to right, #fff, oklch(0.5 0.1 20))",
-    "repeat(2, minmax(0, 1fr))",
-    "1 / 2",
+    "[full] repeat(2, minmax(0, 1fr))",
+    "url(/hero.png)",
+    `url(${SVG})`,
+    '"a;b", serif',
   ];
   const blocked = [
-    "url(//a)",
-    "calc(url(a))",
-    "var(--a, image-set(a))",
+    "red; top: 0",
+    "url(a);top:0",
+    "url(javascript:go)",
+    'url(a"b);top:0;")',
+    'xurl(/*)"*/);top:0;"',
+    '"a\\";top:0;"',
+    '"a\n;top:0;"',
     "expression(a)",
-    "attr(a)",
-    "xrgb(1)",
-    "érgb(1)",
     "u\\72l(a)",
-    "(a)",
     "rgb(1",
     "rgb(1))",
-    "rgb(1);top:0",
+    "([)]",
     "rgb(1/*)",
-    "rgb('a')",
     "rgb(1)}",
-    "--a",
     "a/",
-    "/a",
-    "calc(1</style>)",
   ];
+  const templates = new TemplateSet();
+  templates.add("page", '<p style="color:{{.}}"></p>');
   for (const color of [...allowed, ...blocked]) {
-    const expected = allowed.includes(color) ? color : "blocked";
-    assertWritten("p", "style", { color }, `color:${expected}`);
-    assertEquals(
-      String(h("style", null, safeCss("a{b:"), color)),
-      `<style>a{b:${expected}</style>`,
-    );
+    const expected = `color:${allowed.includes(color) ? color : "blocked"}`;
+    assertWritten("p", "style", { color }, expected);
+    assertEquals(templates.render("page", color), `<p style="${escapeMarkup(expected)}"></p>`);
   }
+  assertWritten("p", "style", { mask: 'url("a (1).png")' }, 'mask:url("a (1).png")');
+  assertEquals(String(h("style", null, '"</style>"')), "<style>blocked</style>");
 });
 
 Deno.test({

@@ -16,14 +16,8 @@ const PLACES = [
   ['<button formaction="{{.}}"></button>', (formAction) => h("button", { formAction })],
   ['<img srcset="{{.}}">', (srcSet) => h("img", { srcSet })],
   ['<p style="{{.}}"></p>', (style) => h("p", { style })],
-  // A standard property also takes closed strings, which generated_e2e_test.ts gives to a browser.
-  ['<p style="--font:{{.}}"></p>', (font) => h("p", { style: { "--font": font } })],
   ['<p onclick="{{.}}"></p>', (code) => h("p", { ONCLICK: code })],
   ['<iframe srcdoc="{{.}}"></iframe>', (srcdoc) => h("iframe", { srcdoc })],
-  [
-    '<meta http-equiv="refresh" content="{{.}}">',
-    (content) => h("meta", { httpEquiv: "refresh", content }),
-  ],
   ['<set to="{{.}}"></set>', (to) => h("set", { to })],
   ["<title>{{.}}</title>", (text) => h("title", null, text)],
   ["<textarea>a{{.}}</textarea>", (text) => h("textarea", null, "a", text)],

@@ -19,15 +19,15 @@ async function warningsOf(element) {
 
 ifAllowed.test("JSX warns once of a value that it replaces, with the remedy", async () => {
   const cases = [
-    ['h("a", { href: "sms:1" })', "safeUrl()"],
+    ['h("a", { href: "javascript:go" })', "safeUrl()"],
     ['h("a", { "data-url": "javascript:go()" })', "safeUrl()"],
-    ['h("img", { srcset: "a.png 1x, sms:1 2x" })', "safeSrcset()"],
-    ['h("meta", { content: "0; url=/", "http-equiv": "refresh" })', "safeUrl()"],
+    ['h("img", { srcset: "a.png 1x, javascript:go 2x" })', "safeSrcset()"],
+    ['h("meta", { content: "0; url=javascript:go", "http-equiv": "refresh" })', "safeUrl()"],
     ['h("set", { to: "javascript:go()" })', "safeUrl()"],
-    ['h("p", { style: "margin: 0" })', "safeCss()"],
-    ['h("p", { style: { background: "url(a.png)" } })', "safeCss()"],
+    ['h("p", { style: "top: expression(go())" })', "safeCss()"],
+    ['h("p", { style: { background: "red; top: 0" } })', "safeCss()"],
     ['h("style", null, "p { margin: 0 }")', "safeCss()"],
-    ['h("style", null, safeCss("p{background:url("), "sms:1", safeCss(")}"))', "safeUrl()"],
+    ['h("style", null, safeCss("p{background:url("), "javascript:go", safeCss(")}"))', "safeUrl()"],
     ['h("p", { "hx-on:click": "go()" })', "safeJs()"],
     ['h("p", { "a b": 1 })', "name"],
   ];

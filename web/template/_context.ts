@@ -73,6 +73,8 @@ export interface Context {
   readonly urlPart: UrlPart;
   /** The beginning of a URL while it may still be its scheme. */
   readonly prefix: string;
+  /** Whether the template has written text in this `style` attribute, such as a property's name. */
+  readonly hasStyleText: boolean;
   /** The type attribute of the script tag being read. */
   readonly scriptType: string;
 }
@@ -89,6 +91,7 @@ export const TEXT: Context = {
   braces: [],
   urlPart: "start",
   prefix: "",
+  hasStyleText: false,
   scriptType: "",
 };
 
@@ -146,7 +149,7 @@ function structureKey(c: Context): string {
 
 /** A string that is equal for equal contexts. */
 export function contextKey(c: Context): string {
-  return [structureKey(c), c.slash, c.urlPart, c.prefix].join("|");
+  return [structureKey(c), c.slash, c.urlPart, c.prefix, c.hasStyleText].join("|");
 }
 
 const NAME_STATES = new Set<HtmlState>([
@@ -170,6 +173,7 @@ export function afterEither(a: Context, b: Context): Context | undefined {
   return {
     ...a,
     slash: a.slash === b.slash ? a.slash : "ambiguous",
+    hasStyleText: a.hasStyleText || b.hasStyleText,
     urlPart: joinUrlParts(a.urlPart, b.urlPart),
     prefix: a.urlPart === b.urlPart && a.prefix === b.prefix ? a.prefix : "",
   };
@@ -422,6 +426,7 @@ class Scanner {
       case "js":
         return this.#scanScript(value);
       case "css":
+        if (value.trim() !== "") this.#set({ hasStyleText: true });
         return this.#scanStyle(value);
       case "srcdoc":
         if (/[<>]/.test(value)) this.#set({ attribute: "forbidden" });

@@ -1,7 +1,9 @@
 /** Escapers for each context. */
 import { plainJsonText } from "../response/json_text.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import { canRunCode } from "./_address.ts";
 import { type Context, isSafeAttributeName } from "./_context.ts";
+import { BLOCKED_CSS, hasCssCode, isCssValue } from "./_css.ts";
 import { SafeContent, type SafeKind } from "./safe_content.ts";
 
 /** Returns whether the author has vouched for `value` as `kind`. */
@@ -14,9 +16,6 @@ export type Escaper = (value: unknown) => string;
 
 /** Stands where a URL was refused. */
 export const BLOCKED_URL = "about:invalid#blocked";
-/** Stands where a CSS value was refused. */
-const BLOCKED_CSS = "blocked";
-const SAFE_SCHEMES = new Set(["http", "https", "mailto", "tel"]);
 
 /** The text of a value, as it is written where nothing is escaped. */
 export function toText(value: unknown): string {
@@ -144,17 +143,17 @@ function escapeCssString(value: unknown): string {
   return text.replace(ESCAPED_IN_CSS, (char) => `\\${char.charCodeAt(0).toString(16)} `);
 }
 
-/**
- * The characters of names, numbers, colours and operators. With these alone, a value can neither end
- * its declaration nor begin a function, a block, a string or a comment.
- */
-const FLAT_CSS = /^[\w\s#%.,!?+*=~|^$\-\u0080-\uffff]*$/;
-
 function filterCss(value: unknown): string {
   const text = toText(value);
-  // Two hyphens would name one of the page's custom properties.
-  const isFlat = FLAT_CSS.test(text) && !text.includes("--");
-  return isFlat || isTrusted(value, "css") ? text : BLOCKED_CSS;
+  // A `<` could end the element. After a neighbour's `url`, a `)` would count even within quotes.
+  const dependsOnPlace = text.includes("<") || (/["']/.test(text) && text.includes(")"));
+  return (!dependsOnPlace && isCssValue(text)) || isTrusted(value, "css") ? text : BLOCKED_CSS;
+}
+
+/** Filters the declarations that a `style` attribute begins with. */
+function filterStyle(value: unknown): string {
+  const text = toText(value);
+  return !hasCssCode(text) || isTrusted(value, "css") ? text : BLOCKED_CSS;
 }
 
 function percentEncode(char: string): string {
@@ -170,24 +169,15 @@ function normalizeUrl(text: string): string {
   );
 }
 
-function schemeIsSafe(text: string): boolean {
-  const end = text.search(/[:/?#]/);
-  if (end < 0 || text[end] !== ":") return true;
-
-  // No scheme has these characters, so `c_fill,ar_16:9/a.jpg` is a path.
-  const scheme = text.slice(0, end);
-  return SAFE_SCHEMES.has(scheme.trim().toLowerCase()) || /[,_]/.test(scheme);
-}
-
-function urlStart(value: unknown): string {
+function urlStart(value: unknown, element: string): string {
   if (isTrusted(value, "url")) return normalizeUrl(value.text);
   const text = toText(value);
-  return schemeIsSafe(text) ? normalizeUrl(text) : BLOCKED_URL;
+  return canRunCode(text, element) ? BLOCKED_URL : normalizeUrl(text);
 }
 
-function urlListStart(value: unknown): string {
+function urlListStart(value: unknown, element: string): string {
   const isVouchedFor = isTrusted(value, "url");
-  const filter = (url: string) => isVouchedFor ? normalizeUrl(url) : urlStart(url);
+  const filter = (url: string) => isVouchedFor ? normalizeUrl(url) : urlStart(url, element);
   return toText(value).replace(/[^\t\n\f\r ]+/g, filter);
 }
 
@@ -221,7 +211,7 @@ const IMAGE_CANDIDATE =
 
 function isSafeImage(url: string, descriptors: string): boolean {
   const isSize = (word: string) => word === "" || /^[\d.]{1,16}[wxh]$/.test(word);
-  return schemeIsSafe(url) && descriptors.split(/[\t\n\f\r ]/).every(isSize);
+  return !canRunCode(url, "img") && descriptors.split(/[\t\n\f\r ]/).every(isSize);
 }
 
 function filterSrcset(value: unknown): string {
@@ -321,8 +311,10 @@ function valueEscaper(c: Context): { escape: Escaper; context: Context } | strin
     case "urlList":
       return urlEscaper(c);
     case "js":
+      return codeEscaper(c, "js");
     case "css":
-      return codeEscaper(c, c.attribute);
+      if (c.hasStyleText) return codeEscaper(c, "css");
+      return { escape: filterStyle, context: c };
     case "srcset":
       return { escape: filterSrcset, context: c };
     case "metaContent":
@@ -341,7 +333,9 @@ function valueEscaper(c: Context): { escape: Escaper; context: Context } | strin
 function urlEscaper(c: Context): { escape: Escaper; context: Context } | string {
   switch (c.urlPart) {
     case "start": {
-      const escape = c.attribute === "urlList" ? urlListStart : urlStart;
+      const filter = c.attribute === "urlList" ? urlListStart : urlStart;
+      const element = c.attribute === "css" ? "style" : c.element;
+      const escape: Escaper = (value) => filter(value, element);
       return { escape, context: { ...c, urlPart: "scheme", prefix: "" } };
     }
     case "scheme":

@@ -7,6 +7,8 @@ export {
   keepFirstNewline,
   takesWords,
 } from "./html_attributes.ts";
+export { canRunCode } from "./_address.ts";
+export { BLOCKED_CSS, isCssValue } from "./_css.ts";
 export { type Context, ContextError, scanText, TEXT } from "./_context.ts";
 export {
   BLOCKED_URL,

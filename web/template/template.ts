@@ -130,8 +130,8 @@ const MAX_LAYOUTS = 16;
  * `{{extends "layout.html"}}` renders that layout, with its own definitions in place of the
  * layout's blocks.
  *
- * Every action is escaped for the place it stands in: text, attribute, URL (with schemes other than
- * http, https, mailto and tel replaced by `about:invalid#blocked`), srcset, JavaScript and JSON
+ * Every action is escaped for the place it stands in: text, attribute, URL (with an address that can
+ * run code replaced by `about:invalid#blocked`), srcset, JavaScript and JSON
  * values and strings, CSS values, strings and URLs; values in comments are left out. Where a place
  * has no safe form (a tag's name, a script's type, a `javascript:` URL), compiling fails. Text of
  * the template itself is trusted.

@@ -475,12 +475,14 @@ Deno.test("a slash after an operand divides, so what follows it is escaped as co
   }
 });
 
-Deno.test("a value in CSS may have names, numbers and colours, but no structure", () => {
+Deno.test("a value in CSS may have names, numbers and functions, but stays in its declaration", () => {
   const inStyle = (value: string) => render("<style>{{.}}</style>", value).slice(7, -8);
-  for (const value of ["scroll-behavior", "-1.5em 50% !important", "#fff", "Noto Sans, 宋体"]) {
+  for (
+    const value of ["scroll-behavior", "-1.5em 50% !important", "#fff", "Noto Sans, 宋体", "f(--a)"]
+  ) {
     assertEquals(inStyle(value), value);
   }
-  for (const value of ["a;b", "a:b", "f(1)", "a}", "@a", "\\61", "/*", "'", "<", "--", "a\x01"]) {
+  for (const value of ["a;b", "f(1", "a}", "@a", "\\61", "/*", "'", "<"]) {
     assertEquals(inStyle(value), "blocked", value);
   }
 });

@@ -50,31 +50,16 @@ export const cases = [
     task: "Write a style as text",
     ...withEachRuntime((h) => h("p", { style: "margin: 0" })),
     result: '<p style="margin: 0"></p>',
-    difference: {
-      kind: "open",
-      reason: "The style becomes `blocked`. Write an object, or mark the text with `safeCss()`.",
-      result: '<p style="blocked"></p>',
-    },
   },
   {
     task: "Set a background image",
     ...withEachRuntime((h) => h("div", { style: { backgroundImage: "url(/hero.png)" } })),
     result: '<div style="background-image:url(/hero.png)"></div>',
-    difference: {
-      kind: "open",
-      reason: "A value with `url()` becomes `blocked`. Mark the style with `safeCss()`.",
-      result: '<div style="background-image:blocked"></div>',
-    },
   },
   {
     task: "Link to a calendar with `webcal:`",
     ...withEachRuntime((h) => h("a", { href: "webcal://shop.example/a.ics" })),
     result: '<a href="webcal://shop.example/a.ics"></a>',
-    difference: {
-      kind: "open",
-      reason: "The address becomes `about:invalid#blocked`. Mark it with `safeUrl()`.",
-      result: '<a href="about:invalid#blocked"></a>',
-    },
   },
   {
     task: "Show an SVG image from a `data:` address",
@@ -82,11 +67,6 @@ export const cases = [
     theirs: () => readSource(honoElement("img", { src: SVG })),
     ours: () => readSource(createElement("img", { src: SVG })),
     result: SVG,
-    difference: {
-      kind: "open",
-      reason: "The address becomes `about:invalid#blocked`. Mark it with `safeUrl()`.",
-      result: "about:invalid#blocked",
-    },
   },
   {
     task: "Show a mail's attached image with `cid:`",
@@ -94,11 +74,6 @@ export const cases = [
     theirs: () => readSource(honoElement("img", { src: "cid:logo" })),
     ours: () => readSource(createElement("img", { src: "cid:logo" })),
     result: "cid:logo",
-    difference: {
-      kind: "open",
-      reason: "The address becomes `about:invalid#blocked`. Mark it with `safeUrl()`.",
-      result: "about:invalid#blocked",
-    },
   },
   {
     task: "Link to a `javascript:` address",
