@@ -5,7 +5,7 @@
  * rolled back.
  */
 import { sleep } from "../../../_internal/time.ts";
-import { DatabaseError, open, sql } from "../../core.ts";
+import { DatabaseError, open, sql } from "../../mod.ts";
 import type { Transaction } from "../../transaction.ts";
 import { JobQueue } from "../../jobs.ts";
 import { NUMBER } from "./number_schema.ts";
