@@ -31,12 +31,17 @@ export { KvStateMachine, type KvStateMachineOptions } from "./kv/kv_state_machin
 export { ReplicatedStore, type ReplicatedStoreOptions } from "./kv/replicated_store.ts";
 export type {
   CommandOutcome,
+  ErrorClass,
   Expiry,
   NamespaceReader,
   NamespaceWriter,
   ScanOptions,
+  StoreChange,
+  StoreEvent,
+  StoreIterator,
   StoreReader,
   StoreTransaction,
+  StoreWatchOptions,
 } from "./kv/types.ts";
 
 // Types that the signatures above name.

@@ -45,6 +45,7 @@ export {
   type RecoverClusterOptions,
   type RecoveryReport,
 } from "./recover_cluster.ts";
+export { redirectRaftErrors } from "./redirect_raft_errors.ts";
 export { repairLog } from "./repair_log.ts";
 export { restoreBackup, type RestoreBackupOptions } from "./restore_backup.ts";
 export type {

@@ -53,6 +53,8 @@ import {
   type MemberChange,
   readChanges,
 } from "./replica/member_change.ts";
+import { addMember } from "./replica/add_member.ts";
+import { attach, PeerClocks, type Stamper } from "./replica/leadership.ts";
 import { Requests } from "./replica/requests.ts";
 import { Responder } from "./replica/responder.ts";
 import { SnapshotTransfer } from "./replica/snapshot_transfer.ts";
@@ -118,6 +120,8 @@ const MEMBERSHIP_RULES = { ...PROPOSE_RULES, context: "bytes" } as const;
 const START_GRACE_MS = 600;
 /** Ticks between checks whether another member should lead. */
 const HANDOVER_TICKS = 20 * TICKS_PER_HEARTBEAT;
+/** Ticks for which a new leader holds proposals back for a voter that it has never heard from. */
+const FIRST_CONTACT_TICKS = 4 * TICKS_PER_HEARTBEAT;
 /** The longest that a leader waits for its successor when it is closed, however long elections take. */
 const MAX_HANDOVER_MS = 5000;
 /** The default timeout of the operations that take longer with a larger state. */
@@ -202,6 +206,9 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   readonly #snapshots: SnapshotTransfer<Result>;
   /** The last entry that each member has applied, by its last answer to a probe. */
   readonly #appliedBy = new Map<MemberId, number>();
+  readonly #peerClocks: PeerClocks;
+  /** Set for a state machine whose entries carry the leader's time. */
+  #stamp: Stamper | undefined;
   #wasRemoved = false;
   /** Whether the program has taken `finished`, and so learns of a failure. */
   #isWatched = false;
@@ -217,6 +224,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /** Ends each wait of `#pause()`. */
   readonly #pauses = new Set<() => void>();
   #ticks = 0;
+  /** The tick at which it last became the leader. */
+  #ledAtTick = 0;
   /** The tick at which each member's last frame arrived. */
   readonly #heardAt = new Map<MemberId, number>();
   /** The index applied at the last check for a handover: a successor must have come this far. */
@@ -232,6 +241,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.clusterId = clusterId;
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
+    this.#peerClocks = new PeerClocks(this.#clock);
     this.#finish.promise.catch(() => {});
     if (isDurable(stateMachine)) this.#durable = stateMachine;
     else this.#pacer = this.#createPacer();
@@ -277,6 +287,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       stateMachine,
       signal: this.#closing.signal,
       warn: (message) => this.#log("warn", message),
+      fail: (error) => this.#fail(error),
     });
   }
 
@@ -382,7 +393,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /**
    * Names the history that the log's indexes belong to, and is the same on members that are in
    * contact. It changes after a restore or a recovery, which use indexes again, so keep it with any
-   * index that leaves the cluster. It also changes when another folder takes the lowest member id.
+   * index that leaves the cluster. A change of members leaves it as it is.
    */
   get epoch(): string {
     return this.#identity.roster.epoch.toString(16);
@@ -430,6 +441,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     for (const deadline of this.#deadlines) deadline.poll(now);
     this.#pacer?.tick(now);
     this.#requests.expire();
+    if (this.#ticks % TICKS_PER_HEARTBEAT === 0) this.#askForClocks();
     if (++this.#ticks % HANDOVER_TICKS === 0) {
       if (this.leader === this.id) this.#seekBetterLeader();
       this.#identity.save();
@@ -446,6 +458,36 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     if (!this.#isListeningFirst()) {
       this.#replica.tick(this.#identity.replaysPredecessor(this.#replica.core));
     }
+  }
+
+  /** A leader asks the voters for their time: every heartbeat until they have answered, and then rarely. */
+  #askForClocks(): void {
+    if (this.#stamp === undefined || this.leader !== this.id) return;
+    const others = this.#otherVoters();
+    const isComplete = this.#peerClocks.read(others).length === others.length;
+    if (isComplete && this.#ticks % HANDOVER_TICKS !== 0) return;
+    for (const id of others) this.#transport.send(id, encodeProbe());
+  }
+
+  #otherVoters(): MemberId[] {
+    return this.#replica.position.confState.voters.filter((id) => id !== this.id);
+  }
+
+  #attachMachine(): Stamper | undefined {
+    return attach(this.#options.stateMachine, {
+      clock: this.#clock,
+      term: () => this.leader === this.id ? this.term : undefined,
+      hasOlderMember: () => this.#identity.olderMembers.size > 0,
+      clocks: () => {
+        const others = this.#otherVoters();
+        // A voter that has never been heard from may need an older format.
+        const isEarly = this.#ticks < this.#ledAtTick + FIRST_CONTACT_TICKS;
+        if (isEarly && !others.every((id) => this.#heardAt.has(id))) return undefined;
+
+        const clocks = [this.#clock.now(), ...this.#peerClocks.read(others)];
+        return 2 * clocks.length > others.length + 1 ? clocks : undefined;
+      },
+    });
   }
 
   /** A voter learns of its removal when it campaigns. A learner would just hear no more. */
@@ -508,6 +550,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const isLogNew = directory === undefined ||
       !WriteAheadLog.exists(disk, `${directory}/member/wal`);
     if (isLogNew && !join && members.size === 1) refuseLostLog(disk, directory);
+    this.#stamp = this.#attachMachine();
     return new Promise((resolve, reject) => {
       Replica.open({
         core: {
@@ -536,6 +579,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         catchUpEntries: Math.min(CATCH_UP_ENTRIES, snapshotEntries),
         catchUpBytes: (this.#options.snapshotBytes ?? 2 * CATCH_UP_BYTES) / 2,
         pacer: this.#pacer,
+        stamp: this.#stamp,
         send: (message) => {
           if (message.type === "MsgSnap") this.#snapshots.send(message, false);
           else this.#outbox.send(message);
@@ -654,6 +698,11 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #changed(): void {
     const { lead } = this.#replica.core;
     this.#requests.followLeader(lead);
+    if (lead === this.id) {
+      this.#ledAtTick = this.#ticks;
+      this.#identity.lead(this.term);
+      this.#askForClocks();
+    }
 
     if (lead !== NO_MEMBER) {
       for (const wake of this.#leaderWaiters) wake();
@@ -956,8 +1005,48 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
+   * Makes a member that was started with `join` a voter: adds it as a learner, waits until it has
+   * caught up, and promotes it. A repeated call does only the steps that are left, and none for a
+   * voter. `address` is needed on a real network, and counts only for an id that is not a member yet.
+   * `timeoutMs` is 60,000 by default.
+   *
+   * Rejects like {@linkcode changeMembership} and {@linkcode waitForCatchUp}.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = { apply: () => [], snapshot: () => new Uint8Array(), restore() {} };
+   * const members = new Map([[1n, ""]]);
+   * const transport = new MemoryNetwork().transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * await node.addMember(1n);
+   * assertEquals(node.status().members.voters, [1n]);
+   * ```
+   */
+  async addMember(id: MemberId, address?: string, options: OperationOptions = {}): Promise<void> {
+    checkValue("RaftNode.addMember()", "id", id, MEMBER_ID, POLICY);
+    options = checkOptions("RaftNode.addMember()", options, OPERATION_RULES, POLICY);
+    const endMs = this.#clock.monotonic() + (options.timeoutMs ?? LONG_TIMEOUT_MS);
+    const rest = () => ({ ...options, timeoutMs: Math.max(1, endMs - this.#clock.monotonic()) });
+
+    await addMember(
+      {
+        readMembers: () => this.readIndex(rest()).then(() => this.#replica.position.confState),
+        change: (change) => this.changeMembership([change], rest()),
+        waitForCatchUp: () => this.waitForCatchUp(id, rest()),
+      },
+      id,
+      address,
+    );
+  }
+
+  /**
    * Adds, promotes and removes members. Several changes take effect together. Give a new member its `address`,
    * and start it with `join`. `ConfChangeUpdateNode` with an `address` moves a member.
+   * `ConfChangeAddLearnerNode` demotes a voter, so add members with {@linkcode addMember}.
    *
    * Resolves once the old configuration is no longer needed, so you can then stop the removed
    * members. With several changes, that needs a majority of the old voters and a majority of the
@@ -1233,8 +1322,9 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         }
         return;
       case "probe":
-        return this.#transport.send(from, encodeProgress(this.#replica.applied));
+        return this.#transport.send(from, encodeProgress(this.#replica.applied, this.#clock.now()));
       case "progress":
+        if (frame.nowMs !== undefined) this.#peerClocks.record(from, frame.nowMs);
         return void this.#appliedBy.set(from, frame.applied);
       case "response":
         return this.#requests.settle(frame.id, undefined, frame.data);

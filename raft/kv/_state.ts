@@ -7,6 +7,8 @@ import {
   codecs,
   Database,
   type DatabaseOptions,
+  type Namespace,
+  type NamespaceOptions,
   type Snapshot,
   type Transaction,
 } from "../../kv/mod.ts";
@@ -15,6 +17,7 @@ import type { StateExport } from "../state_machine.ts";
 import { NEWER_FORMAT } from "../storage/damage.ts";
 import type { Entry } from "../types.ts";
 import {
+  CURRENT_FORMAT,
   decodeChunk,
   decodeEnvelope,
   decodeProgress,
@@ -26,17 +29,27 @@ import {
   PROGRESS_KEY,
   writeRecord,
 } from "./_format.ts";
+import { comparableValue, hashEntries } from "./_hash.ts";
+import { encodeRecord, type HistoryRecord, keyOfRecord, readHistory } from "./_history.ts";
 import { Namespaces } from "./_namespaces.ts";
 import { encodeOutcome, repeatOutcome } from "./_outcome.ts";
 import { Scope, ScopedTransaction } from "./_transaction.ts";
-import type { CommandOutcome, StoreTransaction } from "./types.ts";
+import type { CommandOutcome, ErrorClass, StoreTransaction } from "./types.ts";
 
 /** About as much as is encoded or stored in a few milliseconds. */
 const CHUNK_BYTES = 256 * 1024;
-/** The first byte of V8's serialization. */
-const STRUCTURED_TAG = 0xff;
 
-const READING = { isReadOnly: true, isGuarded: true };
+const READING = { isReadOnly: true, format: CURRENT_FORMAT };
+
+/** The program's part in applying an entry. */
+export interface Program<Command, Result> {
+  readonly apply: (transaction: StoreTransaction, command: Command) => Result;
+  readonly version: number;
+  readonly historyMs: number;
+  readonly errorClasses: readonly ErrorClass[];
+  /** Takes the hash that an entry has asked for. */
+  readonly onHash: (index: number, hash: Promise<string>) => void;
+}
 
 /** The outcome of an entry that the state has already. It is shared, since a start skips thousands. */
 export const SKIPPED: { readonly ok: false; readonly error: RaftError } = {
@@ -73,22 +86,27 @@ function tryDecodeEnvelope(data: Uint8Array): Envelope | undefined {
   }
 }
 
-/** Stops a member whose `apply` would refuse or misread a command that other members apply. */
-function refuseLaterVersion(envelope: Envelope | undefined, version: number): void {
-  const needed = envelope?.applyVersion ?? 1;
+/** Stops a member whose `apply` would refuse or misread a command or a state that other members go on with. */
+export function refuseLaterVersion(subject: string, needed: number, version: number): void {
   if (needed <= version) return;
 
-  const reason = `A command needs version ${needed} of apply(), and this member has version ` +
+  const reason = `${subject} needs version ${needed} of apply(), and this member has version ` +
     `${version}. Its state is intact: start it with the newer release`;
   throw new RaftError("corrupted", reason, { cause: NEWER_FORMAT });
 }
 
-function describeValue(bytes: Uint8Array): unknown {
-  try {
-    return bytes[0] === STRUCTURED_TAG ? codecs.structured.decode(bytes) : escapeBytes(bytes);
-  } catch {
-    return escapeBytes(bytes);
-  }
+/** Returns the progress at an entry, before its command has run. */
+function advance(before: Progress, index: number, envelope: Envelope | undefined): Progress {
+  const hasHistory = envelope === undefined ? before.isCurrent : envelope.format === CURRENT_FORMAT;
+  return {
+    index,
+    timeMs: Math.max(before.timeMs, envelope?.timeMs ?? 0),
+    leadMs: (envelope ?? before).leadMs,
+    lastExpiryMs: before.lastExpiryMs,
+    applyVersion: Math.max(before.applyVersion, envelope?.applyVersion ?? 1),
+    isCurrent: before.isCurrent || hasHistory,
+    lastWrite: hasHistory ? before.lastWrite : index,
+  };
 }
 
 export class State {
@@ -150,46 +168,44 @@ export class State {
   /** Applies entries, and hands their writes to the operating system. Throws only if the member must stop. */
   apply<Command, Result>(
     entries: readonly Entry[],
-    run: (transaction: StoreTransaction, command: Command) => Result,
-    version: number,
+    program: Program<Command, Result>,
   ): CommandOutcome<Result>[] {
-    const outcomes = entries.map((entry) => this.#applyEntry(entry, run, version));
+    const outcomes = entries.map((entry) => this.#applyEntry(entry, program));
     this.#database.drainSync();
     return outcomes;
   }
 
   #applyEntry<Command, Result>(
     { index, data }: Entry,
-    run: (transaction: StoreTransaction, command: Command) => Result,
-    version: number,
+    program: Program<Command, Result>,
   ): CommandOutcome<Result> {
     if (index <= this.progress.index) return SKIPPED;
 
     const envelope = tryDecodeEnvelope(data);
-    refuseLaterVersion(envelope, version);
+    refuseLaterVersion("A command", envelope?.applyVersion ?? 1, program.version);
 
-    const timeMs = Math.max(this.progress.timeMs, envelope?.timeMs ?? 0);
-    const { leadMs } = envelope ?? this.progress;
-    this.progress = { index, timeMs, leadMs, lastExpiryMs: this.progress.lastExpiryMs };
+    this.progress = advance(this.progress, index, envelope);
     if (envelope === undefined) {
       const reason = "A proposal for a KvStateMachine must come from encodeCommand()";
       return this.#commit({ ok: false, error: new RaftError("invalid_argument", reason) });
     }
     if (envelope.command === undefined) {
+      if (envelope.wantsHash) program.onHash(index, hashEntries(this.#database));
       return this.#commit({ ok: true, result: undefined as Result });
     }
 
     const earlier = envelope.id && this.#database.getSync(keyOfId(envelope.id));
     if (earlier !== undefined) {
-      return this.#commit(repeatOutcome<Result>(envelope.digest!, earlier));
+      return this.#commit(repeatOutcome<Result>(envelope.digest!, earlier, program.errorClasses));
     }
 
     try {
-      return this.#execute(envelope, run);
+      return this.#execute(envelope, program);
     } catch (thrown) {
       if (!(thrown instanceof Refusal)) throw thrown;
       // Its id is kept too: an earlier attempt that arrives later must not succeed.
-      return this.#commit({ ok: false, error: thrown.error }, envelope);
+      const isForgotten = envelope.forgetsRefusal && envelope.format === CURRENT_FORMAT;
+      return this.#commit({ ok: false, error: thrown.error }, isForgotten ? undefined : envelope);
     }
   }
 
@@ -204,36 +220,58 @@ export class State {
 
   #remember(
     transaction: Transaction,
-    { id, idTtlMs, digest }: Envelope,
+    { id, idTtlMs, digest, format }: Envelope,
     outcome: CommandOutcome<unknown>,
   ): void {
     if (id === undefined) return;
     const expiry = idTtlMs === 0 ? undefined : { expires: this.progress.timeMs + idTtlMs };
-    transaction.put(keyOfId(id), encodeOutcome(digest!, outcome), expiry);
+    const stored = encodeOutcome(digest!, outcome, { keepsFields: format === CURRENT_FORMAT });
+    transaction.put(keyOfId(id), stored, expiry);
   }
 
   /** Runs a command, and commits its writes together with its id and the progress. */
   #execute<Command, Result>(
     envelope: Envelope,
-    run: (transaction: StoreTransaction, command: Command) => Result,
+    { apply, historyMs }: Program<Command, Result>,
   ): CommandOutcome<Result> {
     const command = codecs.structured.decode(envelope.command!);
     return this.#database.transactionSync((transaction) => {
       const scope = new Scope(transaction, this.progress, {
         isReadOnly: false,
-        isGuarded: envelope.isGuarded!,
+        format: envelope.format!,
       });
       const outcome = this.#within(scope, (scoped) => {
-        const outcome = { ok: true, result: run(scoped, command) } as const;
+        const outcome = { ok: true, result: apply(scoped, command) } as const;
         refuseDeferred("apply()", outcome.result);
         this.#remember(transaction, envelope, outcome);
+        if (scope.isCurrent && scope.writes.length > 0) this.#record(transaction, scope, historyMs);
         return outcome;
       });
 
-      this.progress = { ...this.progress, lastExpiryMs: scope.lastExpiryMs };
+      const { index, lastWrite } = this.progress;
+      this.progress = {
+        ...this.progress,
+        lastExpiryMs: scope.lastExpiryMs,
+        lastWrite: scope.writes.length > 0 ? index : lastWrite,
+      };
       transaction.put(PROGRESS_KEY, encodeProgress(this.progress));
       return outcome;
     });
+  }
+
+  #record(transaction: Transaction, { writes }: Scope, historyMs: number): void {
+    const { index, timeMs, lastWrite } = this.progress;
+    const expiry = { expires: timeMs + historyMs };
+    transaction.put(keyOfRecord(index), encodeRecord(lastWrite, writes), expiry);
+  }
+
+  readHistory(after: number): HistoryRecord[] {
+    return readHistory(this.#database, after, this.progress.lastWrite);
+  }
+
+  /** Returns a namespace for encoding keys. */
+  namespace<K, V>(name: string, options: NamespaceOptions<never, never>): Namespace<K, V> {
+    return this.#database.namespace(name, options) as Namespace<K, V>;
   }
 
   /** Calls the program. Its own error is thrown as a `Refusal`, and a failed read as it is. */
@@ -270,7 +308,7 @@ export class State {
     for (const [key, value] of this.#database.iterator()) {
       if (equals(key, PROGRESS_KEY)) continue;
       const expires = this.#database.expiresSync(key);
-      entries.set(escapeBytes(key), { value: describeValue(value), expires });
+      entries.set(escapeBytes(key), { value: comparableValue(value), expires });
     }
     return entries.set("progress", this.progress);
   }

@@ -5,24 +5,31 @@
  * A failed read is not. It is recorded here, where the function cannot swallow it, and stops the member.
  */
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { type EncodingUse, MAX_KEY, refuseSeconds } from "../../kv/internal.ts";
+import { MAX_KEY, refuseSeconds } from "../../kv/internal.ts";
 import {
   DatabaseIterator,
   type Encoded,
   type Encoding,
   LimitError,
-  type Namespace,
   type NamespaceOptions,
-  type NamespaceRange,
   type NamespaceTarget,
   type Transaction,
 } from "../../kv/mod.ts";
 import { POLICY } from "../_options.ts";
 import { RaftError } from "../errors.ts";
-import type { EncodingRecords, RecordStore } from "./_encodings.ts";
-import { decodeEncodings, type Encodings, keyOfEncodings, type Progress } from "./_format.ts";
-import type { Namespaces, Opened } from "./_namespaces.ts";
-import type { Expiry, NamespaceWriter, ScanOptions, StoreTransaction } from "./types.ts";
+import type { RecordStore } from "./_encodings.ts";
+import {
+  CURRENT_FORMAT,
+  decodeEncodings,
+  type Encodings,
+  GUARDED_FORMAT,
+  keyOfEncodings,
+  type Progress,
+} from "./_format.ts";
+import type { Write } from "./_history.ts";
+import type { Namespaces } from "./_namespaces.ts";
+import { BasicNamespace, ScopedNamespace } from "./_scoped_namespace.ts";
+import type { Expiry, NamespaceWriter, StoreTransaction } from "./types.ts";
 
 const EXPIRY_RULES: OptionRules<Expiry> = { ttlMs: "positive", expires: "number" };
 
@@ -41,15 +48,19 @@ export class Scope implements NamespaceTarget, RecordStore {
   readonly progress: Progress;
   /** False for a command of an older format, which must apply as it did when it was new. */
   readonly isGuarded: boolean;
+  readonly isCurrent: boolean;
+  /** The program's writes, in order. */
+  readonly writes: Write[] = [];
   readonly #transaction: Transaction;
   readonly #isReadOnly: boolean;
 
   constructor(
     transaction: Transaction,
     progress: Progress,
-    { isReadOnly, isGuarded }: { isReadOnly: boolean; isGuarded: boolean },
+    { isReadOnly, format }: { isReadOnly: boolean; format: number },
   ) {
-    this.isGuarded = isGuarded;
+    this.isGuarded = format >= GUARDED_FORMAT;
+    this.isCurrent = format >= CURRENT_FORMAT;
     this.#transaction = transaction;
     this.progress = progress;
     this.lastExpiryMs = progress.lastExpiryMs;
@@ -85,6 +96,10 @@ export class Scope implements NamespaceTarget, RecordStore {
     return this.#read(() => this.#transaction.getSync(key));
   }
 
+  expiresSync(key: Uint8Array): number | undefined {
+    return this.#read(() => this.#transaction.expiresSync(key));
+  }
+
   readEncodings(namespace: string): Encodings {
     return this.#read(() => {
       const stored = this.#transaction.getSync(keyOfEncodings(namespace));
@@ -114,9 +129,20 @@ export class Scope implements NamespaceTarget, RecordStore {
     return this.#transaction;
   }
 
+  put(key: Uint8Array, value: Uint8Array, expires: number | undefined): void {
+    this.writable(key).put(key, value, expires === undefined ? undefined : { expires });
+    this.writes.push({ key, value });
+  }
+
+  delete(key: Uint8Array): void {
+    this.writable(key).delete(key);
+    this.writes.push({ key });
+  }
+
   /** Returns the time at which an entry expires, if it does. */
   expiryOf(expiry: Expiry): number | undefined {
-    const { ttlMs, expires } = checkOptions("put()", expiry, EXPIRY_RULES, POLICY);
+    const checked = checkOptions("put()", expiry, EXPIRY_RULES, POLICY);
+    const { ttlMs, expires } = checked as { ttlMs?: number; expires?: number };
     if (ttlMs !== undefined && expires !== undefined) {
       throw new RaftError("invalid_argument", "Give put() either ttlMs or expires, not both");
     }
@@ -127,77 +153,6 @@ export class Scope implements NamespaceTarget, RecordStore {
     if (endMs > Number.MAX_SAFE_INTEGER) return undefined;
     this.lastExpiryMs = Math.max(this.lastExpiryMs, endMs);
     return endMs;
-  }
-}
-
-class ScopedNamespace<K, V> implements NamespaceWriter<K, V> {
-  readonly #scope: Scope;
-  readonly #namespace: Namespace<K, V>;
-  readonly #records: EncodingRecords;
-  readonly #uses: readonly EncodingUse[];
-
-  constructor(scope: Scope, records: EncodingRecords, { namespace, uses }: Opened<K, V>) {
-    this.#scope = scope;
-    this.#namespace = namespace.within(scope);
-    this.#records = records;
-    this.#uses = scope.isGuarded ? uses : [];
-    this.#check();
-  }
-
-  /** Runs before each use, since the command may have opened the namespace with other encodings too. */
-  #check(): void {
-    this.#records.check(this.#scope, this.#uses, this.#isEmpty);
-  }
-
-  readonly #isEmpty = (): boolean => {
-    const { from, to } = this.#namespace.deleteRangeOperation();
-    using keys = this.#scope.keys({ from, to });
-    return keys.nextSync() === undefined;
-  };
-
-  get(key: K): V | undefined {
-    this.#check();
-    return this.#namespace.getSync(key);
-  }
-
-  has(key: K): boolean {
-    this.#check();
-    return this.#namespace.hasSync(key);
-  }
-
-  iterator(options?: ScanOptions<K>): IterableIterator<[K, V]> {
-    this.#check();
-    return this.#namespace.iterator(options)[Symbol.iterator]();
-  }
-
-  put(key: K, value: V, expiry?: Expiry): void {
-    this.#check();
-    const operation = this.#namespace.putOperation(key, value);
-    const transaction = this.#scope.writable(operation.key);
-    const expires = expiry && this.#scope.expiryOf(expiry);
-
-    this.#records.note(this.#scope, this.#uses);
-    if (expires === undefined) transaction.put(operation.key, operation.value);
-    else if (expires <= this.#scope.progress.timeMs) transaction.delete(operation.key);
-    else transaction.put(operation.key, operation.value, { expires });
-  }
-
-  delete(key: K): void {
-    this.#check();
-    const encoded = this.#namespace.encodeKey(key);
-    this.#scope.writable(encoded).delete(encoded);
-  }
-
-  deleteRange(range: NamespaceRange<K>): void {
-    if (range === undefined) {
-      throw new RaftError("invalid_argument", "deleteRange() needs a range; `{}` means all keys");
-    }
-
-    this.#check();
-    // Key by key, so that a range too large for one batch fails the command, and not its commit.
-    const { from, to } = this.#namespace.deleteRangeOperation(range);
-    const transaction = this.#scope.writable();
-    for (const key of this.#scope.keys({ from, to })) transaction.delete(key);
   }
 }
 
@@ -219,6 +174,10 @@ export class ScopedTransaction implements StoreTransaction {
     options?: NamespaceOptions<KE, VE>,
   ): NamespaceWriter<Encoded<KE>, Encoded<VE>> {
     const opened = this.#namespaces.open(name, options as never);
-    return new ScopedNamespace(this.#scope, this.#namespaces.encodings, opened);
+    const Class = this.#scope.isCurrent ? ScopedNamespace : BasicNamespace;
+    return new Class(this.#scope, this.#namespaces.encodings, opened) as ScopedNamespace<
+      never,
+      never
+    >;
   }
 }

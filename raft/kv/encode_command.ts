@@ -3,7 +3,7 @@ import { callerClock } from "../../_internal/time.ts";
 import { codecs } from "../../kv/mod.ts";
 import { POLICY } from "../_options.ts";
 import { checkDepth, digestOf } from "./_commands.ts";
-import { encodeEnvelope } from "./_format.ts";
+import { CURRENT_FORMAT, encodeEnvelope } from "./_format.ts";
 
 /** Options of a command. */
 export interface CommandOptions {
@@ -23,6 +23,13 @@ export interface CommandOptions {
    */
   idTtlMs?: number;
   /**
+   * With `false`, a command that `apply` refuses leaves its id unused, so a repetition runs again. Use
+   * it where the reason can pass, such as a quota. A refusal then says nothing about other attempts.
+   *
+   * @default {true}
+   */
+  keepRefusal?: boolean;
+  /**
    * The least `version` of a member that knows this command. A member with a lower one stops before
    * the command, and applies it once it is upgraded.
    *
@@ -40,6 +47,7 @@ export const COMMAND_RULES: OptionRules<CommandOptions> = {
     test: (id) => typeof id === "string" && id !== "" && id.length <= MAX_ID_LENGTH,
   },
   idTtlMs: { expected: "a positive number", test: (ms) => typeof ms === "number" && ms > 0 },
+  keepRefusal: "boolean",
   version: integer(1),
 };
 
@@ -47,8 +55,8 @@ export const COMMAND_RULES: OptionRules<CommandOptions> = {
 export function encodeCommandAt(
   nowMs: number,
   command: unknown,
-  { id, idTtlMs = DEFAULT_ID_TTL_MS, version }: CommandOptions,
-  leadMs = 0,
+  { id, idTtlMs = DEFAULT_ID_TTL_MS, keepRefusal, version }: CommandOptions,
+  { leadMs = 0, format }: { leadMs?: number; format?: number } = {},
 ): Uint8Array {
   const encoded = codecs.structured.encode(command);
   checkDepth(command, encoded.length);
@@ -61,6 +69,8 @@ export function encodeCommandAt(
     command: encoded,
     digest: id === undefined ? undefined : digestOf(command),
     applyVersion: version,
+    forgetsRefusal: keepRefusal === false,
+    format,
   });
 }
 
@@ -76,5 +86,5 @@ export function encodeCommandAt(
  */
 export function encodeCommand(command: unknown, options: CommandOptions = {}): Uint8Array {
   options = checkOptions("encodeCommand()", options, COMMAND_RULES, POLICY);
-  return encodeCommandAt(callerClock.now(), command, options);
+  return encodeCommandAt(callerClock.now(), command, options, { format: CURRENT_FORMAT });
 }

@@ -1,6 +1,7 @@
 import { LOST_FOLDER, UNREPAIRED_FILE } from "../../_internal/disk/lost_folder.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, integer, type OptionRules } from "../../_internal/options.ts";
+import { Waiters } from "../../_internal/sync/waiters.ts";
 import {
   CorruptionError,
   DatabaseNotFoundError,
@@ -9,13 +10,15 @@ import {
 } from "../../kv/mod.ts";
 import { requiring } from "../_options.ts";
 import { RaftError } from "../errors.ts";
+import { ATTACH, type Leadership, type Stamper } from "../replica/leadership.ts";
 import type { DurableStateMachine, OpenContext, StateExport } from "../state_machine.ts";
 import { lostStateError, NEWER_FORMAT, unlessDamaged } from "../storage/damage.ts";
 import { StateFolder } from "../storage/state_folder.ts";
 import type { Entry, Snapshot } from "../types.ts";
-import { decodeProgress, encodeProgress } from "./_format.ts";
-import { State } from "./_state.ts";
-import type { CommandOutcome, StoreReader, StoreTransaction } from "./types.ts";
+import { decodeProgress, encodeProgress, stampEnvelope } from "./_format.ts";
+import { LogClock } from "./_log_clock.ts";
+import { type Program, refuseLaterVersion, State } from "./_state.ts";
+import type { CommandOutcome, ErrorClass, StoreReader, StoreTransaction } from "./types.ts";
 
 /** Options of a {@linkcode KvStateMachine}. */
 export interface KvStateMachineOptions<Command, Result> {
@@ -28,7 +31,7 @@ export interface KvStateMachineOptions<Command, Result> {
   /**
    * The version of `apply`. Raise it in a release that adds a command, and propose that command with
    * the same `version`. A member stops before a command of a later version, with `corrupted`, as it
-   * does at any data that is too new for it.
+   * does at a state that such a command has shaped.
    *
    * @default {1}
    */
@@ -40,13 +43,34 @@ export interface KvStateMachineOptions<Command, Result> {
    * @default {40 MiB, and the indexes of the tables that are read}
    */
   memoryBytes?: number;
+  /**
+   * The time for which the state keeps each command's writes for watchers, in milliseconds.
+   *
+   * @default {an hour}
+   */
+  historyMs?: number;
+  /**
+   * Your classes of errors that `apply` throws. A repeated refusal is an instance of the same class,
+   * made without its constructor, so it lacks `#private` fields.
+   *
+   * @default {JavaScript's own classes, `RaftError` and `RpcError`}
+   */
+  errorClasses?: readonly ErrorClass[];
 }
 
 const RULES: OptionRules<KvStateMachineOptions<unknown, unknown>> = {
   apply: "function",
   version: integer(1),
   memoryBytes: integer(1),
+  historyMs: integer(1, 2 ** 50),
+  errorClasses: {
+    expected: "an array of classes",
+    test: (list) => Array.isArray(list) && list.every((item) => item?.prototype instanceof Error),
+  },
 };
+
+const DEFAULT_HISTORY_MS = 3_600_000;
+const MAX_KEPT_HASHES = 16;
 
 /**
  * A `DurableStateMachine` whose state is a `kv` database in the folder `machine` of the member's
@@ -75,8 +99,14 @@ const RULES: OptionRules<KvStateMachineOptions<unknown, unknown>> = {
  */
 export class KvStateMachine<Command, Result>
   implements DurableStateMachine<CommandOutcome<Result>> {
-  /** @internal Hears of the log's time whenever it may have moved. */
-  onTime: ((timeMs: number) => void) | undefined;
+  /** @internal Woken whenever the state may have changed, and when it is closed. */
+  readonly changed: Waiters = new Waiters();
+  /** @internal The hashes that the latest entries have asked for, by their indexes. */
+  readonly hashes: Map<number, Promise<string>> = new Map();
+  /** @internal Set once a member has the machine. */
+  logClock: LogClock | undefined;
+  #leadership: Leadership | undefined;
+  readonly #program: Program<Command, Result>;
   readonly #options: KvStateMachineOptions<Command, Result>;
   #folder!: StateFolder;
   /** Whether the files are real, so that workers can help with them. */
@@ -88,6 +118,37 @@ export class KvStateMachine<Command, Result>
   /** Makes a machine, which the member that gets it opens and closes. */
   constructor(options: KvStateMachineOptions<Command, Result>) {
     this.#options = checkOptions("KvStateMachine", options, RULES, requiring("apply"));
+    const { apply, version = 1, historyMs = DEFAULT_HISTORY_MS, errorClasses = [] } = this.#options;
+    const onHash = (index: number, hash: Promise<string>) => {
+      // Only a caller that asks for this hash is told of its failure.
+      hash.catch(() => {});
+      this.hashes.set(index, hash);
+      if (this.hashes.size > MAX_KEPT_HASHES) this.hashes.delete(Math.min(...this.hashes.keys()));
+    };
+    this.#program = { apply, version, historyMs, errorClasses, onHash };
+  }
+
+  /** @internal Returns the function by which the member, while it leads, puts the time into proposals. */
+  [ATTACH](leadership: Leadership): Stamper {
+    const clock = new LogClock(leadership.clock);
+    // A machine that is in use stays with its member, and `open()` refuses the second.
+    if (this.#state === undefined) [this.#leadership, this.logClock] = [leadership, clock];
+
+    return (data) => {
+      const isCurrent = this.#openState.progress.isCurrent || !leadership.hasOlderMember();
+      if (!isCurrent) return stampEnvelope(data, clock.stampAlone(), isCurrent);
+
+      const clocks = leadership.clocks();
+      if (clocks === undefined) return undefined;
+      const isAlone = clocks.length === 1;
+      const stamp = isAlone ? clock.stampAlone() : clock.stamp(leadership.term()!, clocks);
+      return stampEnvelope(data, stamp, isCurrent);
+    };
+  }
+
+  #announce(): void {
+    this.logClock?.observe(this.#openState.progress);
+    this.changed.wake();
   }
 
   get #openState(): State {
@@ -117,12 +178,12 @@ export class KvStateMachine<Command, Result>
 
   /** @internal The version of `apply`. */
   get version(): number {
-    return this.#options.version ?? 1;
+    return this.#program.version;
   }
 
-  /** @internal The log's time. */
-  get timeMs(): number {
-    return this.#openState.progress.timeMs;
+  /** @internal The database in use, which a transfer replaces. */
+  get state(): State {
+    return this.#openState;
   }
 
   /**
@@ -177,8 +238,9 @@ export class KvStateMachine<Command, Result>
     if (index < neededIndex) {
       throw lost(`it ends at entry ${index}, but the log needs it up to ${neededIndex}`);
     }
+    refuseLaterVersion("The state", this.#openState.progress.applyVersion, this.version);
     await folder.removeUnused();
-    this.onTime?.(this.timeMs);
+    this.#announce();
     return index;
   }
 
@@ -220,6 +282,7 @@ export class KvStateMachine<Command, Result>
     try {
       unused = await this.#openDatabase(number, true);
       if (chunks !== undefined) await unused.fill(chunks);
+      refuseLaterVersion("The state", unused.progress.applyVersion, this.version);
       await this.#markUnrepaired(number);
       await folder.prepare(number);
       if (unused.progress.index < (this.#state?.progress.index ?? 0)) return;
@@ -245,8 +308,10 @@ export class KvStateMachine<Command, Result>
   apply(entries: readonly Entry[]): CommandOutcome<Result>[] {
     const state = this.#openState;
     try {
-      const outcomes = state.apply(entries, this.#options.apply, this.version);
-      this.onTime?.(state.progress.timeMs);
+      const outcomes = state.apply(entries, this.#program);
+      const term = this.#leadership?.term();
+      if (term !== undefined && entries[0]!.term < term) this.logClock!.inherit(term);
+      this.#announce();
       return outcomes;
     } catch (error) {
       throw this.#fail(error);
@@ -272,7 +337,7 @@ export class KvStateMachine<Command, Result>
   async importState(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
     if (this.#failure !== undefined) throw this.#failure;
     await this.#install(chunks);
-    this.onTime?.(this.timeMs);
+    this.#announce();
     return await this.snapshot();
   }
 
@@ -280,6 +345,7 @@ export class KvStateMachine<Command, Result>
   async close(): Promise<void> {
     const state = this.#state;
     this.#state = undefined;
+    this.changed.wake();
     await state?.close();
   }
 }

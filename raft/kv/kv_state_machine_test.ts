@@ -352,7 +352,7 @@ Deno.test("commands and exports of format 1 are read, and a later format is refu
   await using copy = await open();
   await copy.machine.importState(ReadableStream.from([decodeHex(EXPORT)]));
   assertEquals(countsOf(copy.machine), [["a", 1]]);
-  const data = decodeHex(COMMAND.replace(/^0801/, "0804"));
+  const data = decodeHex(COMMAND.replace(/^0801/, "0805"));
   assertThrows(() => copy.machine.apply([{ index: 5, data }]), RaftError, "newer version");
 });
 

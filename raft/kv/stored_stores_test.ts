@@ -18,7 +18,7 @@ import { KvStateMachine, ReplicatedStore } from "../kv.ts";
 import { MemoryNetwork, RaftError, restoreBackup } from "../mod.ts";
 
 /** The format is that of an entry with a command. */
-const FIXTURES = { folder: new URL("../testdata/folders/kv/", import.meta.url), format: 3 };
+const FIXTURES = { folder: new URL("../testdata/folders/kv/", import.meta.url), format: 4 };
 const PATIENT = { timeoutMs: 120_000 };
 const MEMBER = { id: 1n, members: new Map([[1n, ""]]) };
 const SEATS = { keyEncoding: "number", valueEncoding: "structured" };

@@ -1,3 +1,4 @@
+import type { DatabaseIterator } from "../../kv/iterator.ts";
 import type { Encoded, Encoding, NamespaceOptions, NamespaceRange } from "../../kv/namespace.ts";
 
 /** The outcome of a command: its result, or what it threw. */
@@ -5,12 +6,48 @@ export type CommandOutcome<Result> =
   | { readonly ok: true; readonly result: Result }
   | { readonly ok: false; readonly error: unknown };
 
+/** A class of errors. */
+export type ErrorClass = abstract new (...args: never[]) => Error;
+
+/** A write to one key. */
+export type StoreChange<K, V> =
+  | { readonly type: "put"; readonly key: K; readonly value: V }
+  | { readonly type: "delete"; readonly key: K };
+
+/** The writes of one command to a range that is watched. */
+export interface StoreEvent<K, V> {
+  /** The epoch and the index, from which a watch can resume on any member. */
+  readonly id: string;
+  /** The index of the command. */
+  readonly index: number;
+  /** The writes, in order. It is empty in an event that only tells a quiet watcher its position. */
+  readonly changes: readonly StoreChange<K, V>[];
+}
+
+/** Options of {@linkcode ReplicatedStore.watch}: a namespace's encodings, a range and a start. */
+export interface StoreWatchOptions<KE, VE>
+  extends NamespaceOptions<KE, VE>, NamespaceRange<Encoded<KE>> {
+  /** The `id` of the last event seen, or the `index` of a read. @default {the present} */
+  readonly after?: string | number | undefined;
+  /** Ends the watch, which throws the signal's reason. @default {in an RPC method, its `shutdownSignal()`} */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** An iterator of `kv`, whose `next()` is synchronous. */
+export interface StoreIterator<Item, K> extends
+  IterableIterator<Item>,
+  Disposable,
+  Pick<
+    DatabaseIterator<Item, K>,
+    "nextSync" | "nextMany" | "toArray" | "map" | "filter" | "seek" | "close"
+  > {}
+
 /** The end of an entry's life, by the log's time. Give one of the two. */
 export interface Expiry {
   /** The TTL in milliseconds. @default {no expiry} */
   readonly ttlMs?: number | undefined;
-  /** The time at which the entry expires, in epoch milliseconds. @default {no expiry} */
-  readonly expires?: number | undefined;
+  /** The time at which the entry expires, as a `Date` or epoch milliseconds. @default {no expiry} */
+  readonly expires?: number | Date | undefined;
 }
 
 /** Options of {@linkcode NamespaceReader.iterator}. */
@@ -57,7 +94,15 @@ export interface NamespaceReader<K, V> {
    */
   iterator(
     options?: ScanOptions<K>,
-  ): IterableIterator<[K, V]>;
+  ): StoreIterator<[K, V], K>;
+  /** Iterates over the keys in order. */
+  keys(options?: ScanOptions<K>): StoreIterator<K, K>;
+  /** Iterates over the values, in the order of their keys. */
+  values(options?: ScanOptions<K>): StoreIterator<V, K>;
+  /** Returns the values of several keys, in their order. */
+  getMany(keys: readonly K[]): (V | undefined)[];
+  /** Returns the time at which a key expires, in epoch milliseconds: `Infinity` for never, and `undefined` for a missing key. */
+  expires(key: K): number | undefined;
 }
 
 /** The reads and writes of a namespace. All are synchronous, and reads see earlier writes. */
@@ -74,6 +119,12 @@ export interface NamespaceWriter<K, V> extends NamespaceReader<K, V> {
    * ```
    */
   put(key: K, value: V, expiry?: Expiry): void;
+  /** Adds to a stored number or bigint, and returns the sum. A missing key counts as 0. The key keeps its expiry. */
+  sum(key: K, amount: V & (number | bigint)): V;
+  /** Stores the smaller of `value` and the stored number, and returns it. The key keeps its expiry. */
+  min(key: K, value: V & (number | bigint)): V;
+  /** Stores the greater of `value` and the stored number, and returns it. The key keeps its expiry. */
+  max(key: K, value: V & (number | bigint)): V;
   /** Removes a key, if it is there. */
   delete(key: K): void;
   /** Removes the keys of a range, or all keys for `{}`. */
@@ -85,8 +136,8 @@ export interface StoreReader {
   /** The index of the last command, or of the one that is being applied. */
   readonly index: number;
   /**
-   * The latest time at which any command so far was proposed, in epoch milliseconds. If that is over 10
-   * seconds ahead of the last proposer's clock, it is the time by that clock.
+   * The time at which the leader took the last command, in epoch milliseconds, by the median of the
+   * voters' clocks. It goes back only if that has gone back by over 10 seconds.
    */
   readonly nowMs: number;
   /**

@@ -7,7 +7,7 @@
  * detail 1. A reply has 2 if its sender has a quorum, and otherwise 0.
  *
  * A probe asks a member for the last entry that it has applied. The answer has that index in the
- * place of the number.
+ * place of the number, and after 0.7.0 its wall clock as a big-endian double.
  */
 import { RaftError, type RaftErrorCode } from "../errors.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
@@ -34,7 +34,7 @@ export type Frame =
   | { kind: "message"; message: Message; roster: Uint8Array }
   | { kind: "greeting"; roster: Uint8Array; purpose: GreetingPurpose }
   | { kind: "probe" }
-  | { kind: "progress"; applied: number }
+  | { kind: "progress"; applied: number; nowMs: number | undefined }
   | { kind: "request"; id: number; purpose: Purpose; data: Uint8Array }
   | { kind: "response"; id: number; data: Uint8Array }
   | { kind: "error"; id: number; error: RaftError };
@@ -89,8 +89,10 @@ export function encodeProbe(): Uint8Array {
   return encode(PROBE, 0, 0, NO_BYTES);
 }
 
-export function encodeProgress(applied: number): Uint8Array {
-  return encode(PROGRESS, applied, 0, NO_BYTES);
+export function encodeProgress(applied: number, nowMs: number): Uint8Array {
+  const time = new Uint8Array(8);
+  new DataView(time.buffer).setFloat64(0, nowMs);
+  return encode(PROGRESS, applied, 0, time);
 }
 
 export function encodeError(id: number, error: RaftError): Uint8Array {
@@ -115,7 +117,11 @@ export function decodeFrame(frame: Uint8Array): Frame {
   const id = new DataView(frame.buffer, frame.byteOffset).getFloat64(1);
   const data = frame.subarray(10);
   if (kind === PROBE) return { kind: "probe" };
-  if (kind === PROGRESS) return { kind: "progress", applied: id };
+  if (kind === PROGRESS) {
+    const hasTime = data.length >= 8;
+    const nowMs = hasTime ? new DataView(data.buffer, data.byteOffset).getFloat64(0) : undefined;
+    return { kind: "progress", applied: id, nowMs };
+  }
   if (kind === REQUEST) {
     return { kind: "request", id, purpose: frame[9] === 0 ? "propose" : "ask", data };
   }

@@ -84,6 +84,8 @@ export class Identity {
   #directory: bigint;
   /** Each member's last roster, so that the usual message costs one comparison. */
   readonly #accepted = new Map<MemberId, Uint8Array>();
+  /** The members whose last roster was that of 0.7.0 or earlier. */
+  readonly olderMembers: Set<MemberId> = new Set();
   readonly #disputes = new Disputes();
   #savedStamp: Uint8Array | undefined;
   #isWriting = false;
@@ -157,6 +159,8 @@ export class Identity {
       return false;
     }
     this.#disputes.end(from);
+    if (theirs.isOlder) this.olderMembers.add(from);
+    else this.olderMembers.delete(from);
     this.roster.merge(theirs);
     // An id that was removed and added again belongs to the first new directory that takes it.
     const seat = this.roster.seat(this.#host.id);
@@ -285,6 +289,7 @@ export class Identity {
       if (present.includes(id)) continue;
       this.roster.remove(id, entry.index);
       this.#disputes.end(id);
+      this.olderMembers.delete(id);
     }
     for (const { type, nodeId } of decodeConfChange(entry).changes) {
       if (type !== "ConfChangeRemoveNode" && present.includes(nodeId)) {
@@ -292,6 +297,12 @@ export class Identity {
       }
     }
     for (const [id, address] of addressesOf(entry)) this.roster.move(id, address, entry.index);
+    this.#update();
+  }
+
+  /** Called when this member has become the leader. */
+  lead(term: number): void {
+    this.roster.fixEpoch(term);
     this.#update();
   }
 

@@ -10,6 +10,7 @@ import { type CoreOptions, type CoreStatus, RaftCore } from "../core.ts";
 import { checkResults, checkSnapshot, isDurable, refusePromise } from "./machine_checks.ts";
 import { alignLog, assertSameHistory, type Lead, openWithLog } from "./_durable_start.ts";
 import type { Settled } from "./deadline.ts";
+import type { Stamper } from "./leadership.ts";
 import type { SnapshotPacer } from "./snapshot_pacer.ts";
 import { Membership } from "../protocol/membership.ts";
 import { inDoubt, RaftError } from "../errors.ts";
@@ -71,6 +72,8 @@ export interface ReplicaOptions<Result> {
   catchUpBytes?: number;
   /** Chooses the moment for a snapshot that is due. Default: at once. */
   pacer?: SnapshotPacer | undefined;
+  /** Completes each proposal as the leader appends it. */
+  stamp?: Stamper | undefined;
   /** A `MsgSnap` lacks its data: that is the state of the machine during this call. */
   send: (message: Message) => void;
   /** Takes each `MsgSnap` in place of `send`. Its data are those of the saved snapshot that it names. */
@@ -363,8 +366,12 @@ export class Replica<Result> {
     if (this.core.state !== "StateLeader") {
       return drop(new RaftError("proposal_dropped", "This member does not lead"));
     }
+    const entries = this.#stamp(proposals.map(({ entry }) => entry));
+    if (entries === undefined) {
+      return drop(new RaftError("proposal_dropped", "The leader has yet to learn the time"));
+    }
     try {
-      this.core.proposeEntries(proposals.map(({ entry }) => entry));
+      this.core.proposeEntries(entries);
     } catch (error) {
       if (!(error instanceof RaftError) || error.code !== "proposal_dropped") throw error;
       return drop(error);
@@ -379,6 +386,21 @@ export class Replica<Result> {
         "The change does not fit the present members, or another one is not applied yet";
       placed(new RaftError("invalid_change", reason));
     });
+  }
+
+  /** Returns undefined until the leader has applied what it inherited, and its machine is ready. */
+  #stamp(entries: Pick<Entry, "type" | "data">[]): Pick<Entry, "type" | "data">[] | undefined {
+    const { stamp } = this.#options;
+    if (stamp === undefined) return entries;
+    if (this.#applied.term !== this.core.term) return undefined;
+
+    const stamped = [];
+    for (const entry of entries) {
+      const data = entry.type === "EntryNormal" ? stamp(entry.data) : entry.data;
+      if (data === undefined) return undefined;
+      stamped.push({ type: entry.type, data });
+    }
+    return stamped;
   }
 
   /** Calls back with the result of the entry at a position, once it is applied here. */

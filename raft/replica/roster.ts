@@ -5,8 +5,10 @@
  *
  * The encoding is protobuf:
  *
- *     Roster { origin = 1, repeated Seat seats = 2, is_restored = 3 }
+ *     Roster { origin = 1, repeated Seat seats = 2, is_restored = 3, epoch = 4, epoch_term = 5 }
  *     Seat   { id = 1, directory = 2, generation = 3, is_removed = 4, address = 5, address_index = 6 }
+ *
+ * Releases up to 0.7.0 skip fields 4 and 5. Later ones always write field 4, and are known by it.
  */
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 import { ProtoReader } from "../storage/protobuf.ts";
@@ -60,16 +62,25 @@ export class Roster {
   origin = UNKNOWN;
   /** Whether `restoreBackup()` began the cluster. */
   isRestored = false;
+  /** Whether it was decoded from the bytes of 0.7.0 or earlier. */
+  isOlder = false;
+  /** The epoch that a leader has fixed, and that leader's term. */
+  #fixed = { epoch: UNKNOWN, term: 0 };
   readonly seats: Map<MemberId, Seat> = new Map();
 
   /** Throws a `RaftError` (`corrupted`) for bytes that are not a roster. */
   static decode(bytes: Uint8Array): Roster {
     const roster = new Roster();
+    roster.isOlder = true;
     const reader = new ProtoReader(bytes);
     for (let field = reader.next(); field !== 0; field = reader.next()) {
       if (field === 1) roster.origin = reader.uint64();
       else if (field === 2) roster.seats.set(...readSeat(reader.bytes()));
       else if (field === 3) roster.isRestored = reader.uint() !== 0;
+      else if (field === 4) {
+        roster.#fixed.epoch = reader.uint64();
+        roster.isOlder = false;
+      } else if (field === 5) roster.#fixed.term = reader.uint();
       else reader.skip();
     }
     return roster;
@@ -94,17 +105,27 @@ export class Roster {
       });
     }
     if (this.isRestored) out.uintField(3, 1);
+    out.uint64Field(4, this.#fixed.epoch);
+    if (this.#fixed.term > 0) out.uintField(5, this.#fixed.term);
     return out.copy();
   }
 
   /**
-   * The directory of the lowest member whose directory is known. Two histories never share one,
-   * whereas two restores of one backup share their origin.
+   * The directory of the lowest member that the first leader knew, or until then that this member
+   * knows. Two histories never share one, whereas two restores of one backup share their origin.
    */
   get epoch(): bigint {
+    if (this.#fixed.epoch !== UNKNOWN) return this.#fixed.epoch;
     const known = [...this.seats].filter(([, { directory }]) => directory !== UNKNOWN);
     const [lowest] = known.sort(([a], [b]) => a < b ? -1 : 1);
     return lowest?.[1].directory ?? UNKNOWN;
+  }
+
+  /** Keeps the epoch as it is from now on. It reaches a majority with the leader's first entry. */
+  fixEpoch(term: number): void {
+    if (this.#fixed.epoch === UNKNOWN && this.epoch !== UNKNOWN) {
+      this.#fixed = { epoch: this.epoch, term };
+    }
   }
 
   /** The seat of a member, which is added if it is missing. */
@@ -125,6 +146,8 @@ export class Roster {
   merge(other: Roster): void {
     this.origin ||= other.origin;
     this.isRestored ||= other.isRestored;
+    // A leader whose epoch its successor did not know has committed nothing.
+    if (other.#fixed.term > this.#fixed.term) this.#fixed = other.#fixed;
     for (const [id, { directory, generation, isRemoved, address, addressIndex }] of other.seats) {
       const seat = this.seat(id);
       if (generation > seat.generation) Object.assign(seat, { directory, generation, isRemoved });

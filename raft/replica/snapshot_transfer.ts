@@ -3,6 +3,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { sleep } from "../../_internal/time.ts";
 import { RaftError } from "../errors.ts";
 import { decodeFrame, encodeMessage, rosterOf } from "../network/frames.ts";
+import { NEWER_FORMAT } from "../storage/damage.ts";
 import type { DurableStateMachine, StateExport, StateMachine } from "../state_machine.ts";
 import type { Transport } from "../transport.ts";
 import type { MemberId, Message } from "../types.ts";
@@ -23,6 +24,8 @@ export interface SnapshotHost<Result> {
   identity(): Identity;
   assertOpen(): void;
   warn(message: string): void;
+  /** Stops the member. */
+  fail(error: Error): void;
 }
 
 /** Sends any number of snapshots, and receives one at a time. */
@@ -92,6 +95,10 @@ export class SnapshotTransfer<Result> {
       throw new RaftError("protocol", "another one is being received");
     }
     this.#importing = importState(this.#host.stateMachine, paced(chunks, this.#host.signal));
+    this.#importing.catch((error) => {
+      // No later snapshot would fit either.
+      if (error instanceof RaftError && error.cause === NEWER_FORMAT) this.#host.fail(error);
+    });
     const data = await this.#importing.finally(() => this.#importing = undefined);
     this.#host.replica().step({ ...message, snapshot: { ...message.snapshot, data } });
   }

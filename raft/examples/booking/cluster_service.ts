@@ -22,12 +22,7 @@ export class ClusterService {
 
   /** Adds a member that was started with `join`. It votes only once it has caught up. */
   async add(nodeId: MemberId, address: string): Promise<void> {
-    const { voters, learners } = this.#node.status().members;
-    if (!voters.includes(nodeId) && !learners.includes(nodeId)) {
-      await this.#node.changeMembership([{ type: "ConfChangeAddLearnerNode", nodeId, address }]);
-    }
-    await this.#node.waitForCatchUp(nodeId, { timeoutMs: CATCH_UP_TIMEOUT_MS });
-    await this.#node.changeMembership([{ type: "ConfChangeAddNode", nodeId }]);
+    await this.#node.addMember(nodeId, address, { timeoutMs: CATCH_UP_TIMEOUT_MS });
   }
 
   /** Removes a member, whether it runs or not. */
