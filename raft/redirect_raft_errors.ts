@@ -1,5 +1,4 @@
-import { NotHereError } from "../rpc/not_here_error.ts";
-import { RpcError } from "../rpc/rpc_error.ts";
+import { NotHereError, RpcError } from "../rpc/mod.ts";
 import { RaftError, type RaftErrorCode } from "./errors.ts";
 
 /** After these the operation has had no effect, and another member may serve it. */

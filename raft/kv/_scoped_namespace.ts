@@ -1,6 +1,5 @@
 /** A namespace as a program's function sees it. */
-import { describeType } from "../../kv/codec.ts";
-import { type EncodingUse, toEpochMs } from "../../kv/internal.ts";
+import { describeType, type EncodingUse, toEpochMs } from "../../kv/internal.ts";
 import {
   type DatabaseIterator,
   DatabaseOptionsError,

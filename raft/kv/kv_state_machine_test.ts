@@ -436,6 +436,23 @@ Deno.test("commands of formats 1 and 2 apply without the checks of format 3", as
   }
 });
 
+Deno.test("a command of format 3 is refused what 0.7.0 refused, so that a replay gives its state", async () => {
+  const uses = [
+    (counts) => counts.sum("a", 1),
+    (counts) => [...counts.keys()],
+    (counts) => counts.iterator().toArray(),
+    (counts) => [...counts.iterator({ prefix: undefined })],
+    (counts) => counts.put("a", 1, { expires: new Date(NOW.timeMs) }),
+  ];
+  for (const use of uses) {
+    await using member = await open({ apply: (tx) => use(tx.namespace("counts", COUNTS)) });
+    const entries = [3, 4].map((format) => {
+      return { index: format, data: encodeCommandAt(NOW.timeMs, {}, {}, { format }) };
+    });
+    assertEquals(member.machine.apply(entries).map(({ ok }) => ok), [false, true]);
+  }
+});
+
 Deno.test("-0 and 0 are one key", async () => {
   const offsets = (tx) => tx.namespace("offsets", { keyEncoding: "number", valueEncoding: "utf8" });
   await using member = await open({ apply: (tx, [key, name]) => offsets(tx).put(key, name) });

@@ -1,6 +1,6 @@
 import { checkOptions, checkValue, either, integer } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
-import { codecOf } from "../../kv/codec.ts";
+import { codecOf } from "../../kv/internal.ts";
 import type { Codec, Encoded, Encoding } from "../../kv/mod.ts";
 import { runningCall, startIds } from "../../rpc/internal.ts";
 import { shutdownSignal } from "../../rpc/mod.ts";
