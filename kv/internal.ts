@@ -27,7 +27,7 @@ export {
   watchWrites,
 } from "./transactions/failed_writes.ts";
 export { checkNested, OuterWrites } from "./transactions/outer_writes.ts";
-export { codecs } from "./codec.ts";
+export { codecOf, codecs, describeType } from "./codec.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";
 export { after } from "./reads/range.ts";
