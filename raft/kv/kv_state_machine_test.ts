@@ -352,7 +352,7 @@ Deno.test("commands and exports of format 1 are read, and a later format is refu
   await using copy = await open();
   await copy.machine.importState(ReadableStream.from([decodeHex(EXPORT)]));
   assertEquals(countsOf(copy.machine), [["a", 1]]);
-  const data = decodeHex(COMMAND.replace(/^0801/, "0804"));
+  const data = decodeHex(COMMAND.replace(/^0801/, "0805"));
   assertThrows(() => copy.machine.apply([{ index: 5, data }]), RaftError, "newer version");
 });
 
@@ -433,6 +433,23 @@ Deno.test("commands of formats 1 and 2 apply without the checks of format 3", as
     });
     assert(member.machine.apply(entries).every(({ ok }) => ok));
     assertEquals(namesOf(member.machine, "utf8"), [["b", '"Ada"'], ["c", "Ada"]]);
+  }
+});
+
+Deno.test("a command of format 3 is refused what 0.7.0 refused, so that a replay gives its state", async () => {
+  const uses = [
+    (counts) => counts.sum("a", 1),
+    (counts) => [...counts.keys()],
+    (counts) => counts.iterator().toArray(),
+    (counts) => [...counts.iterator({ prefix: undefined })],
+    (counts) => counts.put("a", 1, { expires: new Date(NOW.timeMs) }),
+  ];
+  for (const use of uses) {
+    await using member = await open({ apply: (tx) => use(tx.namespace("counts", COUNTS)) });
+    const entries = [3, 4].map((format) => {
+      return { index: format, data: encodeCommandAt(NOW.timeMs, {}, {}, { format }) };
+    });
+    assertEquals(member.machine.apply(entries).map(({ ok }) => ok), [false, true]);
   }
 });
 
