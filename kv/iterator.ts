@@ -154,7 +154,7 @@ export class DatabaseIterator<T = [Uint8Array, Uint8Array], K = Uint8Array> impl
    * import { Database } from "@groundwork/std/kv";
    * import { assertEquals } from "@std/assert";
    *
-   * await using db = await Database.open("prices");
+   * await using db = await Database.open(await Deno.makeTempDir());
    * const prices = db.namespace("prices", { keyEncoding: "utf8", valueEncoding: "json" });
    * await prices.put("tea", 3);
    * assertEquals([...prices.keys().map((name) => name.toUpperCase())], ["TEA"]);
