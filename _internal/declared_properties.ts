@@ -30,12 +30,12 @@ export interface SchemaJudge {
   satisfies(schema: Subschema, value: unknown): boolean;
   /** As `satisfies()`, but undeclared properties do not count. */
   admits(schema: Subschema, value: unknown): boolean;
+  /** Returns a value with the defaults that the schema fills in. */
+  withDefaults(value: unknown): unknown;
 }
 
 /** Decides which of the subschemas that depend on a value apply to it. */
 export interface Chooser {
-  /** Whether the first matching alternative counts, so that no later one can open an object. */
-  readonly prefersFirst?: boolean;
   /**
    * Returns the subschemas of `anyOf`, `oneOf`, `if`, `then` and `else` that apply, in groups. All
    * groups hold, and the schemas of one group are alternatives. No group is empty.
@@ -64,9 +64,6 @@ export const WITHHELD: unique symbol = Symbol("withheld");
 /** Unions side by side multiply the readings of a value. More than these are merged. */
 const MAX_READINGS = 64;
 
-/** Our keyword for the schemas of an array's last items, which JSON Schema cannot express. */
-export const POSTFIX_ITEMS = "x-groundwork-postfix-items";
-
 /** The keywords that declare properties. */
 export const OBJECT_KEYWORDS: readonly string[] = [
   "properties",
@@ -74,17 +71,11 @@ export const OBJECT_KEYWORDS: readonly string[] = [
   "additionalProperties",
   "unevaluatedProperties",
 ];
-const ARRAY_KEYWORDS = ["prefixItems", "items", "contains", "unevaluatedItems", POSTFIX_ITEMS];
+const ARRAY_KEYWORDS = ["prefixItems", "items", "contains", "unevaluatedItems"];
 
 /** Returns the schema for the item at one position of an array, if there is one. */
-export function schemaOfItem(
-  keywords: Keywords,
-  items: readonly unknown[],
-  index: number,
-): Subschema | undefined {
-  const postfix = keywords[POSTFIX_ITEMS] as Subschema[] | undefined;
-  return prefixOf(keywords)[index] ?? postfix?.at(index - items.length) ??
-    keywords.items as Subschema | undefined;
+export function schemaOfItem(keywords: Keywords, index: number): Subschema | undefined {
+  return prefixOf(keywords)[index] ?? keywords.items as Subschema | undefined;
 }
 
 /** Resolves a reference that is a JSON Pointer into the same schema; `undefined` for any other. */
@@ -261,7 +252,7 @@ export class DeclaredProperties {
     index: number,
     expansions: Expansions,
   ): Reading[] {
-    const positional = (schema: Keywords) => schemaOfItem(schema, items, index);
+    const positional = (schema: Keywords) => schemaOfItem(schema, index);
     const contains = (schema: Keywords) =>
       "contains" in schema && this.#chooser.matches(schema.contains as Subschema, items[index]);
     const evaluates = (schema: Keywords) => positional(schema) !== undefined || contains(schema);
@@ -276,10 +267,7 @@ export class DeclaredProperties {
     return isLiteral(reading) ? [...readings, []] : readings;
   }
 
-  #pickMembers(given: Reading[], members: Keywords, expansions: Expansions): Keywords {
-    const readings = this.#chooser.prefersFirst
-      ? given.filter((reading, index) => index === 0 || !admitsAnyName(reading))
-      : given;
+  #pickMembers(readings: Reading[], members: Keywords, expansions: Expansions): Keywords {
     const described = readings.filter((reading) => uses(reading, OBJECT_KEYWORDS));
     if (described.length === 0) return members;
     const isOpen = described.length < readings.length || readings.some(isLiteral);
@@ -382,8 +370,4 @@ function unevaluatedOf(
       .some((inner) => evaluates(inner) || inner !== schema && Boolean(inner[keyword]));
   return reading.filter((schema) => schema[keyword] && isLeftTo(schema))
     .map((schema) => schema[keyword] as Subschema);
-}
-
-function admitsAnyName(reading: Reading): boolean {
-  return !uses(reading, OBJECT_KEYWORDS) || reading.some((schema) => schema.additionalProperties);
 }

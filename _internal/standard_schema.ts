@@ -99,8 +99,16 @@ async function runSchema(
 ): Promise<SchemaResult<unknown>> {
   if (typeof schema.safeParseAsync !== "function") return await schema["~standard"].validate(value);
   // zod's standard entry runs an asynchronous check twice, and leaves the first rejection unhandled.
-  const result = await schema.safeParseAsync(value);
-  return result.success ? { value: result.data } : { issues: result.error.issues };
+  try {
+    const result = await schema.safeParseAsync(value);
+    return result.success ? { value: result.data } : { issues: result.error.issues };
+  } catch (error) {
+    // Only the asynchronous entry overflows the stack with the issues of a long list.
+    if (!(error instanceof RangeError)) throw error;
+    const result = await schema["~standard"].validate(value);
+    if (result.issues === undefined) throw error;
+    return result;
+  }
 }
 
 /** Writes the place of an issue: `items.0.price`. */

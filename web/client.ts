@@ -4,13 +4,14 @@
  *
  * @module
  */
+import { textOf, toFields } from "./_client_fields.ts";
 import { HEADERS } from "./_options.ts";
 import { sentJson } from "./_sent_json.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../_internal/options.ts";
 import type { StandardSchema } from "../_internal/standard_schema.ts";
 import type { Jsonified } from "./response/jsonified.ts";
 import type { JsonResponse } from "./response/types.ts";
-import type { RequestValidators, ValidationProblem } from "./middleware/validation_types.ts";
+import type { RequestValidators, ValidationProblem } from "./validation/types.ts";
 import type { PathParams } from "./routing/path_params.ts";
 import { sendFromClient } from "./request/connection_of.ts";
 
@@ -109,8 +110,8 @@ type StatusesFrom<First extends Digit> = StatusOf<`~${First}${Digit}${Digit}`>;
 /** The statuses of a route's JSON responses. */
 type StatusesOf<Output> = Output extends unknown ? StatusOf<keyof Output> : never;
 
-/** The body that a schema or a plain type describes; `null` stands for no JSON. */
-type BodyOf<Given> = Given extends null ? unknown
+/** The body that a schema or a plain type describes; `null` or a media type stands for no JSON. */
+type BodyOf<Given> = Given extends null | `${string}/${string}` ? unknown
   : Given extends { readonly "~valid": infer Value } ? Value
   : Given extends StandardSchema<infer _Input, infer Output> ? Jsonified<Output>
   : Jsonified<Given>;
@@ -301,17 +302,6 @@ function fillPattern(pattern: string, params: Readonly<Record<string, unknown>>)
   return path || "/";
 }
 
-/** A value as the text of a parameter or a field: a date in ISO 8601. */
-function textOf(name: string, value: unknown): string {
-  if (value instanceof Date) return value.toISOString();
-  if (typeof value !== "object" && typeof value !== "function") return String(value);
-  const { toString } = value as object;
-  const hasText = typeof value === "object" && !Array.isArray(value) &&
-    typeof toString === "function" && toString !== Object.prototype.toString;
-  if (hasText) return String(value);
-  throw new TypeError(`Cannot send "${name}": an object has no text form; send it as JSON`);
-}
-
 /** The headers that have a value. */
 function headersOf(init: HeadersInit = {}): Headers {
   const pairs = Symbol.iterator in init ? [...init as Iterable<string[]>] : Object.entries(init);
@@ -325,18 +315,8 @@ function bodyOf({ json, form }: AnyRequest): BodyInit | null {
   if (json !== undefined) return sentJson("send the JSON", json);
   if (form === undefined || form instanceof FormData) return form ?? null;
   const body = new FormData();
-  for (const [key, value] of pairsOf(form)) {
-    body.append(key, value instanceof Blob ? value : textOf(key, value));
-  }
+  for (const [key, value] of toFields(form, true)) body.append(key, value);
   return body;
-}
-
-function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<[string, unknown]> {
-  for (const [name, value] of Object.entries(record)) {
-    for (const each of Array.isArray(value) ? value : [value]) {
-      if (each !== undefined && each !== null) yield [name, each];
-    }
-  }
 }
 
 /**
@@ -348,8 +328,8 @@ function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<[string,
  * browser, the URL may be relative to the page.
  *
  * A request throws a `TypeError` if a parameter is missing or makes a segment `.` or `..`, and if a
- * value of `params`, `query` or `form` is an object without a text form, or one of `json` has no JSON
- * form, such as a `Map` or `NaN`.
+ * value cannot be sent as it is, such as a `Map`, `NaN` in `json`, or `undefined` in a list of a `query`
+ * or a `form`. Objects and rows in those two are sent as fields such as `filter[status]`.
  *
  * `ok` and `status` narrow the type of `json()`. The 400 of `validate()` has the type
  * `ValidationProblem`, unless `Shared` gives `400` or `default` another type. Any other undeclared
@@ -395,8 +375,8 @@ export function client<Application, Shared extends object = never>(
     request = checkOptions("a request", request, REQUEST_RULES);
     const page = (globalThis as { location?: { href: string } }).location?.href;
     const target = new URL(base + fillPattern(pattern, request.params ?? {}), page);
-    for (const [key, value] of pairsOf(request.query ?? {})) {
-      target.searchParams.append(key, textOf(key, value));
+    for (const [key, value] of toFields(request.query ?? {}, false)) {
+      target.searchParams.append(key, value as string);
     }
     const headers = headersOf(request.headers);
     const body = bodyOf(request);

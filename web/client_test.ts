@@ -2,7 +2,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { App } from "./app.ts";
 import { client } from "./client.ts";
-import { validate } from "./middleware/validate.ts";
+import { validate } from "./validation/validate.ts";
 
 const app = new App()
   .get("/", (c) => c.json("root"))

@@ -2,24 +2,15 @@
 import { type StandardSchema, validate } from "../../web/mod.ts";
 
 declare const priced: StandardSchema<{ price: number }, { price: string }>;
-declare const mode: "run" | "skip";
-const route = { strict: true, responses: { 200: priced, 204: null } } as const;
+const route = { responses: { 200: priced, 204: null } } as const;
 
-validate({ ...route, transforms: "run" }, (c) => c.json({ price: 5 }));
-validate({ ...route, transforms: "run" }, async (c) => c.json({ price: await 5 }));
-validate({ ...route, transforms: "run" }, (c) => c.json({ price: "$5" }));
-// @ts-expect-error: it is neither the input nor the output
-validate({ ...route, transforms: "run" }, (c) => c.json({ price: true }));
-// @ts-expect-error: the status is not declared
-validate({ ...route, transforms: "run" }, (c) => c.json({ price: 5 }, 201));
-
-validate({ ...route, transforms: "skip" }, (c) => c.json({ price: "$5" }));
-// @ts-expect-error: nothing would transform the input
-validate({ ...route, transforms: "skip" }, (c) => c.json({ price: 5 }));
-// @ts-expect-error: an input needs `transforms: "run"`
 validate(route, (c) => c.json({ price: 5 }));
+validate(route, async (c) => c.json({ price: await 5 }));
+// @ts-expect-error: the output would be transformed again
+validate(route, (c) => c.json({ price: "$5" }));
+// @ts-expect-error: the status is not declared
+validate(route, (c) => c.json({ price: 5 }, 201));
 
-// The output suits either mode.
-validate({ ...route, transforms: mode }, (c) => c.json({ price: "$5" }));
-export const generic = <Mode extends "run" | "skip">(transforms: Mode) =>
-  validate({ ...route, transforms }, (c) => c.json({ price: "$5" }));
+// A codec is encoded, so the handler returns its output.
+declare const encoded: typeof priced & { def: { reverseTransform: unknown } };
+validate({ responses: { 200: encoded } }, (c) => c.json({ price: "$5" }));

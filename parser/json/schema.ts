@@ -12,6 +12,7 @@ import {
   findUncheckedFormat,
   findUnsupported,
 } from "./_schema_audit.ts";
+import { Defaults } from "./_schema_defaults.ts";
 import { JsonSchemaError, SchemaDocuments } from "./_schema_documents.ts";
 import { DeepValueError, Evaluation, type EvaluationOptions } from "./_schema_evaluation.ts";
 import { isEverydaySchema } from "./_schema_everyday.ts";
@@ -313,6 +314,11 @@ export class JsonSchema<Value = unknown, Output = Value> {
       reader: this.#documents,
       satisfies: (schema, value) => exact.satisfies(schema, value),
       admits: (schema, value) => exact.admits(schema, value),
+      withDefaults: (value) => {
+        if (this.#kind === "loaded" || !this.#documents.usesDefaults) return value;
+        const admits = (schema: Schema, part: unknown) => exact.admits(schema, part);
+        return new Defaults(this.#documents, admits, this["~strict"]).complete(value);
+      },
     } satisfies SchemaJudge;
   }
 

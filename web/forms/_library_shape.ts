@@ -3,7 +3,7 @@
  * wrappers; this file adds the scalars, and the wrappers that admit `null` or `undefined`.
  */
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
-import type { SchemaTree } from "../middleware/schemas/schema_tree.ts";
+import type { SchemaTree } from "./libraries/schema_tree.ts";
 import {
   ANY,
   has,

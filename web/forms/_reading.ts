@@ -47,10 +47,12 @@ type Path = readonly (string | number)[];
 function isBlank(node: FieldNode, row: readonly Input[] = []): boolean {
   const hasEmptyInput = ({ values, children }: FieldNode): boolean =>
     values.some(isEmptyInput) || [...children?.values() ?? []].some(hasEmptyInput);
-  const isEmpty = ({ values, children }: FieldNode, inputs: readonly Input[]): boolean =>
-    values.every((value) =>
+  const isEmpty = ({ values, children, exact }: FieldNode, inputs: readonly Input[]): boolean =>
+    exact === undefined && values.every((value) =>
       isEmptyInput(value) || (BOOLEANS.get(value) === false && takesBoolean(inputs))
-    ) && [...children ?? []].every(([key, child]) => isEmpty(child, inputsAt(inputs, [key])));
+    ) && [...children ?? []].every(([key, child]) =>
+      isEmpty(child, inputsAt(inputs, [key]))
+    );
   return hasEmptyInput(node) && isEmpty(node, row);
 }
 
@@ -69,7 +71,8 @@ function leaf(value: FieldNode["values"][number]): FieldNode {
 }
 
 /** Returns the fields as they came: one value as it is, and several as a list. */
-function asSent({ values, children }: FieldNode): unknown {
+function asSent({ values, children, exact }: FieldNode): unknown {
+  if (exact !== undefined) return exact;
   if (children === undefined) return values.length > 1 ? values : values[0];
 
   const object: Record<string, unknown> = {};
@@ -132,7 +135,8 @@ export class Reading {
       // A group that is left out would get its default, and so have its boxes checked again.
       const isGroup = has(member, "object") && !isBox(member) && isChecked(name);
       const absence = isGroup || isRequired(name) ? "required" : ifOptional;
-      const value = isGroup && child.children === undefined && child.values.length === 0
+      const value = isGroup && child.exact === undefined && child.children === undefined &&
+          child.values.length === 0
         ? this.#object(member, NOTHING, [...path, name], "optional")
         : this.#value(member.length > 0 ? member : ANY, child, [...path, name], absence);
       if (value === undefined) return;
@@ -178,7 +182,8 @@ export class Reading {
   }
 
   #convert(inputs: readonly Input[], node: FieldNode, path: Path, absence: Absence): unknown {
-    const { values, children } = node;
+    const { values, children, exact } = node;
+    if (exact !== undefined) return exact;
     if (children === undefined && values.length === 0) {
       return this.#unsent(inputs, node, path, absence);
     }

@@ -39,6 +39,8 @@ export class FieldNode {
   itemKeys: readonly string[] | undefined;
   /** Whether its name ends in `[]`. */
   isList = false;
+  /** The value that the typed client has stated, in place of what the fields would mean. */
+  exact: unknown;
   /** In the root, the name of a field like `lines[][qty]` whose row is not certain. */
   ambiguousName: string | undefined;
 
@@ -51,20 +53,25 @@ export class FieldNode {
     split: (name: string) => string[],
     addsShown: boolean,
     shape: Shape,
+    exact: readonly [name: string, value: unknown][] = [],
   ): FieldNode {
     const root = new FieldNode();
     root.children = new Map();
 
     const lists = new Map<FieldNode, UnnumberedRows>();
     let nestedKeys = 0;
-    for (const [name, value] of fields) {
-      const isShown = addsShown && name === SHOWN_FIELDS && typeof value === "string";
-      const keys = split(isShown ? value : name);
+    const countKeys = (name: string) => {
+      const keys = split(name);
       nestedKeys += keys.length - 1;
       if (nestedKeys > MAX_NESTED_KEYS) {
         throw new HttpError(413, "The form has too many nested fields");
       }
+      return keys;
+    };
 
+    for (const [name, value] of fields) {
+      const isShown = addsShown && name === SHOWN_FIELDS && typeof value === "string";
+      const keys = countKeys(isShown ? value : name);
       const node = root.#reach(
         keys,
         (list, at) =>
@@ -77,6 +84,8 @@ export class FieldNode {
       );
       if (!isShown) node.values.push(value);
     }
+
+    for (const [name, value] of exact) root.#reach(countKeys(name), () => 0).exact = value;
 
     for (const rows of lists.values()) root.ambiguousName ??= rows.ambiguousName();
     return root;

@@ -1,16 +1,19 @@
 /** Reads the fields of a form or a query, or parameters or headers, as a schema takes them. */
 import { mayHaveLongInteger } from "../../_internal/exact_integer.ts";
+import { isRecord } from "../../_internal/records.ts";
 import type { SchemaIssue, SchemaResult, StandardSchema } from "../../_internal/standard_schema.ts";
-import { jsonSchemaOf } from "../_json_schema_of.ts";
+import { jsonSchemaOf } from "../validation/json_schema_of.ts";
 import { HttpError } from "../http_error.ts";
-import { SchemaTree } from "../middleware/schemas/schema_tree.ts";
+import { SchemaTree } from "./libraries/schema_tree.ts";
 import type { Field } from "../request/body_readers.ts";
 import { withoutMember } from "./_checked_defaults.ts";
 import { jsonSchemaInputs } from "./_json_schema_shape.ts";
+import { mayTakeDateOrBigInt, withDatesAndBigInts } from "./_json_texts.ts";
 import { libraryInputs } from "./_library_shape.ts";
 import { fitIntegers } from "./long_integers.ts";
 import { Reading, type ReadingOptions } from "./_reading.ts";
-import { ANY, has, type Input, lazyShape, type Shape } from "./_shape.ts";
+import { ANY, has, type Input, inputsAt, lazyShape, type Shape } from "./_shape.ts";
+import { EXACT_VALUES } from "./exact_values.ts";
 import { FieldNode, keysOf, SHOWN_FIELDS } from "./field_names.ts";
 
 /** The ORM's schemas say this of their columns, since JSON Schema cannot. */
@@ -39,7 +42,7 @@ export interface ReadFields {
 }
 
 function inputsOf(schema: StandardSchema): readonly Input[] {
-  const tree = SchemaTree.ofResponse(schema);
+  const tree = SchemaTree.of(schema);
   if (tree !== undefined) return libraryInputs(tree, schema["~standard"].vendor)(schema);
 
   let described;
@@ -84,14 +87,36 @@ function ambiguousRows(name: string): HttpError {
   );
 }
 
+/** Returns the names and values that the typed client has sent as {@linkcode EXACT_VALUES}. */
+function readExact(fields: readonly Field[], omitEmpty: boolean): [string, unknown][] {
+  const text = fields.find(([name]) => name === EXACT_VALUES)?.[1];
+  if (text === undefined) return [];
+
+  let values: unknown;
+  try {
+    values = JSON.parse(String(text));
+  } catch {
+    // This is reported below.
+  }
+  const isAllowed = (value: unknown) =>
+    typeof value === "string" || typeof value === "object" && Object.keys(value ?? {}).length === 0;
+  if (!isRecord(values) || !Object.values(values).every(isAllowed)) {
+    throw new HttpError(400, `The field "${EXACT_VALUES}" is malformed`);
+  }
+  return Object.entries(values).filter(([, value]) => !omitEmpty || value !== "");
+}
+
 /** The reader for one validator. A function gets the names and values as they came. */
 export class FieldReader {
   readonly #shape: Shape;
   readonly #isUpdate: boolean;
+  readonly #isSchema: boolean;
+  #takesDateOrBigInt: boolean | undefined;
 
   constructor(validator: object) {
     const columns = (validator as RowSchema)["~columns"];
     this.#isUpdate = columns?.isUpdate ?? false;
+    this.#isSchema = "~standard" in validator;
     this.#shape = lazyShape(() =>
       "~standard" in validator
         ? inputsOf(validator as StandardSchema).map((input) => withColumns(input, columns))
@@ -107,7 +132,9 @@ export class FieldReader {
       (name) => this.#split(name),
       isOurs(SHOWN_FIELDS),
       this.#shape,
+      this.#isSchema && !this.#declares(EXACT_VALUES) ? readExact(fields, options.omitEmpty) : [],
     );
+    if (!this.#declares(EXACT_VALUES)) root.children!.delete(EXACT_VALUES);
     // This is not an issue for `onInvalid`, whose page would show the field in a guessed row.
     if (root.ambiguousName !== undefined) throw ambiguousRows(root.ambiguousName);
     if (isOurs("_method")) root.children!.delete("_method");
@@ -130,6 +157,23 @@ export class FieldReader {
 
     const fitted = fitIntegers(value, this.#shape());
     return fitted.issue === undefined ? { value: fitted.value } : { issues: [fitted.issue] };
+  }
+
+  /** Returns a JSON body with the dates and `bigint`s that the schema takes in place of their text. */
+  reviveJson(value: unknown): unknown {
+    this.#takesDateOrBigInt ??= mayTakeDateOrBigInt(this.#shape());
+    return this.#takesDateOrBigInt ? withDatesAndBigInts(value, this.#shape()) : value;
+  }
+
+  /** Splits a header or a parameter of the path at its commas where the schema takes only a list. */
+  splitLists(fields: readonly Field[]): Field[] {
+    return fields.flatMap(([name, value]): Field[] => {
+      if (typeof value !== "string" || !value.includes(",")) return [[name, value]];
+
+      const inputs = inputsAt(this.#shape(), [name]);
+      if (!has(inputs, "array") || has(inputs, "text")) return [[name, value]];
+      return value.split(",").map((item) => [name, item.trim()]);
+    });
   }
 
   /** Whether the schema declares a field, or takes fields of any name. */

@@ -2,7 +2,7 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
-import { validate } from "../middleware/validate.ts";
+import { validate } from "../validation/validate.ts";
 import { FormState } from "./form_state.ts";
 
 const [TEXT, INTEGER, NUMBER, BOOLEAN] = ["string", "integer", "number", "boolean"]

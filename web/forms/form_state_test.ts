@@ -3,7 +3,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import { createElement as h } from "../jsx/mod.ts";
-import { validate, ValidationError } from "../middleware/validate.ts";
+import { validate, ValidationError } from "../validation/validate.ts";
 import { TemplateSet } from "../template/mod.ts";
 import { FormState } from "./form_state.ts";
 

@@ -34,7 +34,8 @@ export function keepsDigits(digits: string): boolean {
   return String(Number(digits)) === digits;
 }
 
-function partInputs(inputs: readonly Input[], key: string): readonly Input[] {
+/** Returns the inputs of one member or item. */
+export function partInputs(inputs: readonly Input[], key: string): readonly Input[] {
   const parts = inputs.flatMap((input) => {
     if (input.type === "any") return ANY;
     if (input.type === "object") return (input.members.get(key) ?? input.rest)?.() ?? [];

@@ -5,7 +5,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { parsePattern, type PatternSegment } from "../routing/pattern.ts";
 import { type RouteTable, tables } from "../routing/route_table.ts";
 import type { Middleware } from "../context.ts";
-import type { RouteDescription } from "../middleware/validation_types.ts";
+import type { RouteDescription } from "../validation/types.ts";
 import { Guards, SecuritySchemes } from "./guards.ts";
 import type { Json } from "./json.ts";
 import { operationOf, type Route } from "./operation.ts";

@@ -1,7 +1,7 @@
 /** The Operation Object for the routes of one method and path. */
 import type { PatternSegment } from "../routing/pattern.ts";
-import type { RouteDescription, Validator } from "../middleware/validation_types.ts";
-import { mayBeOptional } from "../middleware/optional_body.ts";
+import type { RouteDescription, Validator } from "../validation/types.ts";
+import { mayBeOptional } from "../validation/optional_body.ts";
 import { statusText } from "../response/status_text.ts";
 import { either, type Guards, hasLogin } from "./guards.ts";
 import { anyOf, type Json } from "./json.ts";
@@ -28,6 +28,7 @@ const MULTIPART = "multipart/form-data";
 const FORMS = [MULTIPART, "application/x-www-form-urlencoded"];
 const STRING = { type: "string" };
 const NOT_MODIFIED = 304;
+const WITHOUT_BODY = ["204", "205", "304"];
 
 function objectOf(properties: Json): Json {
   return { type: "object", properties, required: Object.keys(properties) };
@@ -66,7 +67,9 @@ function parametersOf(
   for (const [place, validator] of Object.entries({ query, header: headers })) {
     const { properties, required } = propertiesOf(validator);
     for (const [name, schema] of Object.entries(properties)) {
-      parameters.push({ name, in: place, required: required.includes(name), schema });
+      const isNested = place === "query" && components.hasMembers(schema as Json);
+      const style = isNested && { style: "deepObject", explode: true };
+      parameters.push({ name, in: place, required: required.includes(name), schema, ...style });
     }
   }
   return parameters;
@@ -137,9 +140,18 @@ function builtInResponses({ description, guards }: Route): Map<string, Body[]> {
   return responses;
 }
 
+/** Describes the body that a schema or a media type declares. */
+function describeBody(declared: Validator | string, components: SchemaComponents): Body {
+  if (typeof declared !== "string") {
+    return ["application/json", components.describe(declared, "output")];
+  }
+  return [declared, declared.startsWith("text/") ? STRING : { ...STRING, format: "binary" }];
+}
+
 /** All bodies that a route can send, by status. An error handler may or may not replace ours. */
 function bodiesOf(route: Route, surroundings: Surroundings): Map<string, Body[]> {
-  const declared: Record<string, Validator | null | undefined> = route.description.responses ?? {};
+  const declared: Record<string, Validator | string | null | undefined> =
+    route.description.responses ?? {};
   const shared: typeof declared = surroundings.responses ?? {};
   const bodies = builtInResponses(route);
 
@@ -147,14 +159,13 @@ function bodiesOf(route: Route, surroundings: Surroundings): Map<string, Body[]>
   for (const status of new Set(all)) {
     // A status that is listed hides `default` from a client, so it takes over what `default` covered.
     const isSharedError = bodies.has(status) || !(status in declared);
-    const validators = Number(status) === NOT_MODIFIED ? [] : [
+    const validators = WITHOUT_BODY.includes(status) ? [] : [
       status in declared ? declared[status] : declared.default,
       status in shared || !isSharedError ? shared[status] : shared.default,
     ];
-    const given = validators.filter((validator) => validator).map((validator): Body => [
-      "application/json",
-      surroundings.components.describe(validator!, "output"),
-    ]);
+    const given = validators.filter((validator) => validator).map((validator) =>
+      describeBody(validator!, surroundings.components)
+    );
     bodies.set(status, [...given, ...bodies.get(status) ?? []]);
   }
 

@@ -1,7 +1,8 @@
 /** The named schemas of an OpenAPI document. */
 import { isWriteOnly } from "../../_internal/declared_properties.ts";
-import { jsonSchemaOf } from "../_json_schema_of.ts";
-import type { Validator } from "../middleware/validation_types.ts";
+import { jsonSchemaOf } from "../validation/json_schema_of.ts";
+import { findFeatures } from "../validation/library_features.ts";
+import type { Validator } from "../validation/types.ts";
 import { anyOf, componentName, type Json } from "./json.ts";
 
 const PREFIX = "#/components/schemas/";
@@ -104,12 +105,16 @@ class Source {
 export class SchemaComponents {
   /** The schemas by name. */
   readonly schemas: Record<string, Json> = {};
+  /** The side that each name was first given to. */
+  readonly #sides = new Map<string, string>();
 
   /** Returns the schema of a validator as the document has it, and adds its named parts. */
   describe(validator: Validator | undefined, side: "input" | "output"): Json {
     if (validator === undefined || !("~standard" in validator)) return {};
+    // A response with a codec is encoded, and so has the form of the input.
+    const described = side === "output" && findFeatures(validator).hasCodec ? "input" : side;
     // In the copy, a part that stands in two places is two objects.
-    const root: Json = JSON.parse(JSON.stringify(jsonSchemaOf(validator, side) ?? {}));
+    const root: Json = JSON.parse(JSON.stringify(jsonSchemaOf(validator, described) ?? {}));
     const source = new Source(root);
     if (!source.isSelfContained) return root;
 
@@ -134,11 +139,32 @@ export class SchemaComponents {
       const parts = [...stems.keys()];
       const clash = this.#findClash(parts.map((part) => [nameOf(part), write(part)]));
       if (clash < 0) break;
-      numbers.set(parts[clash]!, (numbers.get(parts[clash]!) ?? 1) + 1);
+
+      const part = parts[clash]!;
+      const isOfOtherSide = (this.#sides.get(nameOf(part)) ?? side) !== side;
+      if (isOfOtherSide && !numbers.has(part)) {
+        stems.set(part, nameOf(part) + (side === "input" ? "Input" : "Output"));
+      } else numbers.set(part, (numbers.get(part) ?? 1) + 1);
     }
 
-    for (const part of stems.keys()) this.schemas[nameOf(part)] = write(part);
+    for (const part of stems.keys()) {
+      this.schemas[nameOf(part)] = write(part);
+      if (!this.#sides.has(nameOf(part))) this.#sides.set(nameOf(part), side);
+    }
     return use(root);
+  }
+
+  /** Whether a schema takes an object or a list of objects, through its references and combinations. */
+  hasMembers(schema: Json): boolean {
+    const found = new Set([schema]);
+    for (const part of found) {
+      if ([part.type].flat().includes("object") || part.properties !== undefined) return true;
+
+      const target = this.schemas[part.$ref?.slice(PREFIX.length)];
+      const inner = [target, part.items, part.allOf, part.anyOf, part.oneOf].flat();
+      inner.filter(isObject).forEach((each) => found.add(each));
+    }
+    return false;
   }
 
   /** The properties of an object's schema, through its references and combinations. */

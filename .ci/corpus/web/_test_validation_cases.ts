@@ -221,32 +221,16 @@ export const cases = [
     task: "Fill in a default of a response schema",
     ...withResponse(z.object({ tags: z.array(z.string()).default([]) }), {}),
     result: { tags: [] },
-    difference: {
-      kind: "open",
-      reason:
-        "The property is absent from the response. Return the result of the schema's `parse()`.",
-      result: {},
-    },
   },
   {
     task: "Use `trim()` in a response schema",
     ...withResponse(z.object({ name: z.string().trim() }), { name: "Ada" }),
     result: { name: "Ada" },
-    difference: {
-      kind: "open",
-      reason: '`validate()` throws. Set `transforms: "run"`.',
-      error: /the schema of the 200 response transforms/,
-    },
   },
   {
     task: "Use `toLowerCase()` in a response schema",
     ...withResponse(z.object({ email: z.string().toLowerCase() }), { email: "a@b.example" }),
     result: { email: "a@b.example" },
-    difference: {
-      kind: "open",
-      reason: '`validate()` throws. Set `transforms: "run"`.',
-      error: /the schema of the 200 response transforms/,
-    },
   },
   {
     task: "Mask a value with `transform()` in a response schema",
@@ -254,10 +238,5 @@ export const cases = [
       card: "42421234",
     }),
     result: { card: "1234" },
-    difference: {
-      kind: "open",
-      reason: '`validate()` throws. Set `transforms: "run"`.',
-      error: /the schema of the 200 response transforms/,
-    },
   },
 ];

@@ -176,12 +176,21 @@ class Writer {
     if (this.#program.documents.usesWriteOnly && !branches.every((one) => this.#isPlain(one))) {
       return "";
     }
+    const isConverted = !branches.every((branch) => this.#takesAnyText(branch));
     const writeIfValid = (branch: Schema) =>
       `if (${this.#checker.nameOf(branch)}(value, depth + 1) === void 0) return;
       return ${this.#call(branch, "value", output)};`;
     return `${output.scalars} ${LIMIT_DEPTH}
-      if (!isArray(value) && !isObject(value)) ${output.instance}
+      if (!isArray(value) && !isObject(value)) ${isConverted ? "return;" : output.instance}
       ${this.#unions.choose(keywords, branches, writeIfValid)}`;
+  }
+
+  /** Whether an alternative is `null`, or takes a `Date` or a `bigint` as its usual text. */
+  #takesAnyText(branch: Schema): boolean {
+    return this.#isPlain(branch) &&
+      this.#program.chainOf(branch).every((link) =>
+        link.type === "null" || allows(link, "string") && link.format !== "date"
+      );
   }
 
   /** Whether a schema is plain, or only refers to one that is. */
@@ -193,12 +202,14 @@ class Writer {
   #plain(schema: Schema, keywords: Keywords, output: Output): string {
     const mayContain = (type: string) =>
       literalsOf(keywords).length === 0 && allows(keywords, type);
+    // The caller makes a number of a `bigint`, and a day of a `Date`.
+    const isConverted = !allows(keywords, "string") || keywords.format === "date";
     return `${output.scalars}
       ${
       mayContain("array") ? `if (isArray(value)) { ${this.#array(schema, keywords, output)} }` : ""
     }
       ${mayContain("object") ? `if (isObject(value)) { ${this.#object(keywords, output)} }` : ""}
-      ${output.instance}`;
+      ${isConverted ? "" : output.instance}`;
   }
 
   #array(schema: Schema, { items = true }: Keywords, output: Output): string {
@@ -224,17 +235,29 @@ class Writer {
         ${output.store(name)};
         continue;`;
     };
+    // An object that lacks one of these is left to the caller, which fills it in or refuses it.
+    const required = new Set(requiredOf(keywords));
+    const needed = new Set(
+      [...schemas].filter(([name, schema]) => {
+        const chain = this.#program.chainOf(schema);
+        if (chain[0]?.writeOnly === true) return false;
+        return required.has(name) || chain.some((link) => "default" in link);
+      }).map(([name]) => name),
+    );
+
     const cases = [...schemas].map(([name, schema]) =>
-      `case ${literal(name)}: ${write(schema, name)}`
+      `case ${literal(name)}: ${needed.has(name) ? "found++;" : ""} ${write(schema, name)}`
     );
     const members = `let part;
+      let found = 0;
       ${EACH_MEMBER}
         if (member === void 0) continue;
         switch (name) {
           ${cases.join("\n")}
           default: ${others ? write(others) : skip}
         }
-      }`;
+      }
+      if (found !== ${needed.size}) return;`;
     return `${LIMIT_DEPTH}
       if (value.toJSON !== void 0) return;
       ${output.object(members)}`;

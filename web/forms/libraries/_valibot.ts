@@ -1,14 +1,12 @@
 /** Looks into the schemas of Valibot. */
 import type { StandardSchema } from "../../../_internal/standard_schema.ts";
-import { KEEPS_TYPE } from "../../_json_schema_of.ts";
-import type { Library, Parts, Stage } from "./_parts.ts";
+import { FUNCTION, type Library, type Parts, type Stage } from "./_parts.ts";
 
 /** A schema or an action. Each type has some of these members. */
 interface Node extends StandardSchema {
   kind: string;
   type?: string;
   pipe?: [Node, ...Node[]];
-  metadata?: { writeOnly?: unknown };
   entries?: Record<string, Node>;
   rest?: Node;
   key: Node;
@@ -19,7 +17,6 @@ interface Node extends StandardSchema {
   wrapped?: Node;
   fallback?: unknown;
   getter(input: undefined): Node;
-  "~run"(dataset: { typed?: true; value: unknown }, config: object): Promise<{ value: unknown }>;
 }
 
 /** Transformations that change only the type. */
@@ -30,10 +27,7 @@ const OPTIONAL = ["optional", "exact_optional", "nullish"];
 
 function stagesOf(step: Node): Stage[] {
   if (step.kind === "schema") return [step];
-  if (step.kind !== "transformation" || INERT.includes(step.type!)) return [];
-
-  const run = async (value: unknown) => (await step["~run"]({ typed: true, value }, {})).value;
-  return [{ run, keepsType: KEEPS_TYPE.test(step.type!) }];
+  return step.kind === "transformation" && !INERT.includes(step.type!) ? [FUNCTION] : [];
 }
 
 /** `toStandardJsonSchema()` hides its schema, but a conversion shows it last. */
@@ -51,8 +45,7 @@ function unwrap(wrapper: StandardSchema): Parts {
   if (input === undefined || output === undefined) return { kind: "other" };
   if (input !== output) return { kind: "transform", input, stages: [output] };
 
-  // A pipe from a schema to itself looks just like that schema.
-  return { kind: "all", inner: [input], mayHideTransform: true };
+  return { kind: "all", inner: [input] };
 }
 
 function partsOf(schema: StandardSchema): Parts {
@@ -61,11 +54,10 @@ function partsOf(schema: StandardSchema): Parts {
 
   if (node.pipe !== undefined) {
     const [input, ...steps] = node.pipe;
-    const isWriteOnly = steps.some(({ metadata }) => metadata?.writeOnly === true);
     const stages = steps.flatMap(stagesOf);
     return stages.length > 0 || "fallback" in node
-      ? { kind: "transform", input, stages, isWriteOnly }
-      : { kind: "all", inner: [input], isWriteOnly };
+      ? { kind: "transform", input, stages }
+      : { kind: "all", inner: [input] };
   }
   if ("fallback" in node) {
     const { fallback: _, ...input } = node;
@@ -73,12 +65,11 @@ function partsOf(schema: StandardSchema): Parts {
   }
 
   const { entries, items, rest, wrapped } = node;
-  const isOpen = node.type.startsWith("loose_");
   if (entries) {
     const isOptional = (name: string) => OPTIONAL.includes(entries[name]!.type!);
-    return { kind: "object", members: entries, signatures: [{ value: rest }], isOpen, isOptional };
+    return { kind: "object", members: entries, signatures: [{ value: rest }], isOptional };
   }
-  if (items) return { kind: "array", items, rest, isOpen };
+  if (items) return { kind: "array", items, rest };
   if (wrapped) return { kind: "all", inner: [wrapped] };
   switch (node.type) {
     case "record":
@@ -115,6 +106,5 @@ function targetOf(lazy: Node): Parts {
 
 /** Valibot's description. */
 export const VALIBOT: Library = {
-  keepsUndeclared: false,
   partsOf,
 };

@@ -2,23 +2,10 @@
 import {
   describesProperties,
   type Keywords,
-  resolveLocalReference,
-  unionsOf,
-} from "../../../_internal/declared_properties.ts";
-import { isRecord } from "../../../_internal/records.ts";
-
-/** Lists some schemas with all that may apply to the same value, apart from their conditions. */
-function applying(root: Keywords, schemas: readonly unknown[]): Keywords[] {
-  const found = new Set(schemas.filter(isRecord));
-  for (const keywords of found) {
-    const { $ref, allOf = [], then, else: otherwise, dependentSchemas = {} } = keywords;
-    const target = typeof $ref === "string" ? resolveLocalReference(root, $ref) : undefined;
-    const dependent = Object.values(dependentSchemas as Keywords);
-    const inner = [target, allOf, unionsOf(keywords), then, otherwise, dependent].flat(2);
-    for (const schema of inner) if (isRecord(schema)) found.add(schema);
-  }
-  return [...found];
-}
+  type SchemaReader,
+} from "../../_internal/declared_properties.ts";
+import { isRecord } from "../../_internal/records.ts";
+import { listApplicable } from "./_applicable.ts";
 
 function propertiesOf(level: readonly Keywords[]): [string, unknown][] {
   return level.flatMap(({ properties = {} }) => Object.entries(properties as Keywords));
@@ -36,16 +23,16 @@ function declares(level: readonly Keywords[], name: string): boolean {
 }
 
 /** Returns their paths, such as `address.country`. */
-export function conditionFieldsOf(root: Keywords): string[] {
+export function findConditionFields(reader: SchemaReader): string[] {
   const fields = new Set<string>();
   const visited = new Set<unknown>();
-  const places: [schema: unknown, path: string[]][] = [[root, []]];
+  const places: [schema: unknown, path: string[]][] = [[reader.root, []]];
   for (const [schema, path] of places) {
     if (visited.has(schema)) continue;
     visited.add(schema);
 
-    const level = applying(root, [schema]);
-    const conditions = applying(root, level.map((keywords) => keywords.if));
+    const level = listApplicable(reader, [schema]);
+    const conditions = listApplicable(reader, level.map((keywords) => keywords.if));
     // A condition that marks a property is followed in full.
     if (!JSON.stringify(conditions).includes('"writeOnly":true')) {
       for (const [name] of propertiesOf(conditions)) {

@@ -57,6 +57,6 @@ Deno.test("A strict route sends the same before and after its schema is compiled
   }
 
   schemas.check(0);
-  responses.check(21);
+  responses.check(25.6);
   if (IS_SHORT_FORM) assert(quick > CASES, `${quick} responses were written by generated code`);
 });

@@ -39,6 +39,23 @@ function routeOf(schema) {
   };
 }
 
+/** Asserts that a route sends zod's own output, or none of its marked parts if the schema has marks. */
+async function checkOutput(schema, judge, value, response, seen, context) {
+  const { value: output, issues } = await schema["~standard"].validate(value);
+  if (issues) return assert(response.logged.includes("breaks its schema"), context);
+
+  const isMarked = JSON.stringify(z.toJSONSchema(schema)).includes('"writeOnly":true');
+  seen[isMarked ? "withheld" : "sent"]++;
+  if (!isMarked) return assertEquals(response, { sent: output }, context);
+
+  for (const pointer of judge.survey(output).marked) {
+    const steps = pointer.split("/").slice(1);
+    // The items after a withheld one move up.
+    if (steps.some((step) => /^\d+$/.test(step))) continue;
+    assertEquals(steps.reduce((part, step) => part?.[step], response.sent), undefined, context);
+  }
+}
+
 /** Sends valid values of each drawn schema, and compares what arrives with the judge's reduction. */
 async function runCases({ library, refusedPercent }, draw) {
   const schemas = new RefusalCounter(`response schemas of ${library}`);
@@ -62,6 +79,12 @@ async function runCases({ library, refusedPercent }, draw) {
     for (let count = 0; count < VALUES_PER_CASE; count++) {
       const value = drawValue(random, judged);
       if (!judge.isValid(value)) continue;
+
+      if (isLibrary) {
+        await checkOutput(schema, judge, value, await send(value), seen, `seed ${seed}`);
+        responses.count({ isRefused: false });
+        continue;
+      }
 
       const { marked } = judge.survey(value);
       const expected = marked.has("")
@@ -208,16 +231,5 @@ ifAllowed.test("A later alternative of zod does not open an object inside the fi
       [user, open].map((part) => z.object({ user: part, all: z.array(part) })),
     );
     assertEquals(await routeOf(schema)(value), { sent: schema.parse(value) });
-  }
-});
-
-ifAllowed.test("A property that a strict object of zod drops still counts in choosing the alternative", async () => {
-  const guest = z.object({ role: z.literal("guest").optional() }).meta({ writeOnly: true });
-  for (const user of [z.object({ name: z.string() }), z.strictObject({ name: z.string() })]) {
-    const send = routeOf(z.union([z.object({ user: guest }), z.object({ user })]));
-    assertEquals(await send({ user: { name: "Ada", role: "admin" } }), {
-      sent: { user: { name: "Ada" } },
-    });
-    assertEquals(await send({ user: { name: "Ada", role: "guest" } }), { sent: {} });
   }
 });

@@ -17,7 +17,7 @@ const Item: StandardSchema<{ price: number }, { cents: number }> = {
 };
 
 const only = (name: string) => (value: Record<string, string>) => {
-  if (value[name] === undefined) throw new Error(`${name} is missing`);
+  if (value[name] === undefined) throw new HttpError(400, `${name} is missing`);
   return value[name];
 };
 
@@ -61,7 +61,7 @@ Deno.test("`validate()` tells all that is wrong at once", async () => {
   assertEquals((await app.request("/", { method: "POST", body: "{" })).status, 400);
   app.put("/", validate({ json: ({ name }: { name: string }) => name }, (c) => c.text("")));
   const empty = await app.request("/", { method: "PUT", body: "null" });
-  assertEquals((await empty.json()).errors[0].message, "not the json that is expected");
+  assertEquals(empty.status, 500);
   let issues: unknown;
   app.onError((error, c) => {
     issues = error instanceof ValidationError ? error.issues.length : error;
@@ -115,8 +115,9 @@ Deno.test("`validate()` answers 500 for a failure behind a function, and 400 for
     [Object.assign(new Error('relation "secret" does not exist'), { code: "42P01" }), 500],
     [new Error("secret", { cause: new TypeError("fetch failed") }), 500],
     [new DOMException("secret", "TimeoutError"), 500],
-    [new Error("page must be a number from 1 on"), 400],
-    [Object.assign(new RangeError("the name is taken"), { code: "taken" }), 400],
+    [new HttpError(400, "page must be a number from 1 on"), 400],
+    [Object.assign(new RangeError("the name is taken"), { code: "taken" }), 500],
+    [Object.assign(new Error("too long"), { issues: [{ message: "too long" }] }), 400],
   ];
   for (const [error, status] of cases) {
     const app = new App({ logError() {} });

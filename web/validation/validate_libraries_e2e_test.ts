@@ -40,39 +40,6 @@ ifAllowed.test("A strict route sends only what each library's schema declares", 
   assertEquals(await send(ValibotUser, HASH), 500);
 });
 
-ifAllowed.test("A strict route follows zod's unions, records, recursion and transforms", async () => {
-  const Named = z.object({ name: z.string() });
-  const named = { name: "Ada", ...HASH };
-  const Tree = z.object({
-    get children() {
-      return z.array(Tree);
-    },
-  });
-  const ByRole = z.discriminatedUnion("role", [
-    z.object({ role: z.literal("user") }),
-    z.object({ role: z.literal("admin"), passwordHash: z.string() }),
-  ]);
-  const cases = [
-    [ByRole, { role: "user", ...HASH }, { role: "user" }],
-    [ByRole, { role: "admin", ...HASH, x: 1 }, { role: "admin", ...HASH }],
-    [Named.nullable(), named, { name: "Ada" }],
-    [Named.meta({ id: "Named" }).array(), [named], [{ name: "Ada" }]],
-    [Named.and(z.object({ id: z.number() })), { id: 1, ...named }, { id: 1, name: "Ada" }],
-    [z.strictObject({ name: z.string() }), named, { name: "Ada" }],
-    [z.looseObject({ name: z.string() }), named, named],
-    [z.record(z.string(), Named), { a: named }, { a: { name: "Ada" } }],
-    [z.tuple([Named]), [named], [{ name: "Ada" }]],
-    [z.tuple([Named]), [named, named], 500],
-    [Tree, { children: [{ children: [], ...HASH }] }, { children: [{ children: [] }] }],
-    [z.object({ id: z.string().transform(Number) }), { id: 1, ...HASH }, { id: 1 }],
-    [Named.transform((user) => user), named, 500],
-    [Named.transform((user) => user).pipe(Named), named, { name: "Ada" }],
-  ];
-  for (const [index, [schema, value, sent]] of cases.entries()) {
-    assertEquals(await send(schema, value, { transforms: "skip" }), sent, `case ${index}`);
-  }
-});
-
 ifAllowed.test("`openApi()` describes a date and a `bigint` as they are sent", () => {
   const describe = (schema) => {
     const route = validate({ json: schema, responses: { 200: schema } }, () => new Response());
@@ -98,52 +65,13 @@ ifAllowed.test("A strict route withholds `writeOnly` behind each of zod's wrappe
     z.string().meta({ id: "Password", writeOnly: true }),
     secret.transform((text) => text.trim()),
     secret.nullable().pipe(z.string()),
-    z.union([secret.meta({ id: "Twice" }), z.number().meta({ id: "Twice" })]),
+    z.union([secret, z.number()]),
   ];
   for (const [index, pw] of schemas.entries()) {
     const schema = z.object({ name: z.string(), pw });
-    for (const transforms of ["run", "skip"]) {
-      const sent = await send(schema, { name: "a", pw: "SECRET" }, { transforms });
-      assertEquals(sent, { name: "a" }, `case ${index}, ${transforms}`);
-    }
+    const sent = await send(schema, { name: "a", pw: "SECRET" });
+    assertEquals(sent, { name: "a" }, `case ${index}`);
   }
-});
-
-ifAllowed.test("A strict route sends the fields of each alternative that matches, and of no other", async () => {
-  const Public = z.object({ id: z.number() });
-  const valibot = (email) =>
-    toStandardJsonSchema(
-      v.union([v.object({ id: v.number() }), v.object({ id: v.number(), email })]),
-    );
-  const isAdmin = ({ id }) => id === 0;
-  const user = { id: 1, email: "e" };
-  const cases = [
-    [z.union([Public, Public.extend({ email: z.string() })]), user],
-    [z.union([Public, Public.extend({ email: z.string().regex(/E/i) })]), user],
-    [z.union([Public, Public.extend({ email: z.string() }).strict().refine(() => true)]), user],
-    [z.union([Public.extend({ email: z.email() }), Public]), { id: 1 }],
-    [z.union([Public.extend({ email: z.string() }).refine(isAdmin), Public]), { id: 1 }],
-    [z.union([Public.refine(isAdmin).and(z.object({ email: z.string() })), Public]), { id: 1 }],
-    [valibot(v.string()), user],
-    [valibot(v.pipe(v.string(), v.email())), { id: 1 }],
-    [type({ id: "number" }).or({ email: "string" }), user],
-  ];
-  for (const [index, [schema, sent]] of cases.entries()) {
-    assertEquals(await send(schema, { ...user, ...HASH }), sent, `case ${index}`);
-  }
-});
-
-ifAllowed.test("A strict route checks each level of a recursive union of zod once", async () => {
-  let checks = 0;
-  const name = z.string().refine(() => ++checks < 1_000);
-  const Node = z.lazy(() =>
-    z.union(["a", "b"].map((key) => z.object({ name, next: Node.optional(), [key]: z.number() })))
-  );
-  let node;
-  for (let level = 0; level < 100; level++) {
-    node = { name: `${level}`, a: 1, b: 2, ...node && { next: node } };
-  }
-  assertEquals([await send(Node, { ...node, ...HASH }), checks], [node, 100]);
 });
 
 ifAllowed.test("A body that is too deep for a library's recursion gets a 400", async () => {
@@ -189,11 +117,6 @@ ifAllowed.test("A later alternative of a library's union does not leave a respon
   for (const other of others) {
     assertEquals(await send(z.union([Public, other]), { id: 1, ...HASH }), { id: 1 });
   }
-});
-
-ifAllowed.test("A handler need not fetch the `writeOnly` property that an alternative requires", async () => {
-  const User = z.object({ name: z.string(), password: z.string().meta({ writeOnly: true }) });
-  assertEquals(await send(User.nullable(), { name: "Ada", ...HASH }), { name: "Ada" });
 });
 
 const UPLOADS = {
@@ -386,106 +309,6 @@ ifAllowed.test("A public view sends nothing of a private one that the value only
   }
 });
 
-ifAllowed.test("An alternative applies without its defaults if the library would take it", async () => {
-  const ada = { id: 1, name: "Ada" };
-  const Ref = z.object({ id: z.number() });
-  const lang = z.string().default("en");
-  const secret = z.string().meta({ writeOnly: true });
-  const User = Ref.extend({ name: z.string(), lang });
-  const schemas = [
-    User.nullable(),
-    User.extend({ lang: lang.nullable() }).nullable(),
-    User.extend({ lang: z.string().prefault("en") }).nullable(),
-    z.union([User, Ref]),
-    z.union([z.object({ error: z.string() }), User]),
-    z.union([User, Ref.extend({ email: z.string(), secret })]),
-    z.union([User, Ref.extend({ email: z.string(), lang })]),
-    toStandardJsonSchema(
-      v.nullable(
-        v.object({ id: v.number(), name: v.string(), lang: v.optional(v.string(), "en") }),
-      ),
-    ),
-    type({ id: "number", name: "string", lang: "string = 'en'" }).or("null"),
-  ];
-  for (const [at, schema] of schemas.entries()) {
-    assertEquals(await send(schema, { ...ada, email: "a@b" }), ada, `Schema ${at}`);
-  }
-
-  const Account = User.extend({ secret });
-  for (const union of [[Ref.loose(), Account], [Account, Ref.loose()]]) {
-    assertEquals(await send(z.union(union), { ...ada, secret: "s" }), ada);
-  }
-});
-
-ifAllowed.test("A default does not make a strict object fit a value that zod rejects", async () => {
-  const ada = { id: 1, name: "Ada" };
-  const Strict = z.strictObject({ id: z.number(), lang: z.string().default("en") });
-  const Named = Strict.extend({ name: z.string() });
-  const Public = z.object({ id: z.number(), name: z.string() });
-  const row = { ...ada, email: "a@b" };
-
-  assertEquals(await send(z.union([Strict.extend({ email: z.string() }), Public]), row), ada);
-  assertEquals(await send(z.union([Strict, z.looseObject({})]), ada), ada);
-  assertEquals(await send(z.union([Strict, Named]), ada), ada);
-  assertEquals(await send(Named.nullable(), row), ada);
-
-  const email = z.string();
-  const outer = z.strictObject({ email, inner: Strict });
-  assertEquals(await send(z.union([outer, Public]), { ...row, inner: { id: 1 } }), ada);
-  const inner = z.object({ email, lang: Strict.shape.lang, inner: z.strictObject({}) });
-  assertEquals(await send(z.union([inner, Public]), { ...row, inner: { id: 1 } }), ada);
-});
-
-ifAllowed.test("A strict object admits more within an intersection or a `catch()`", async () => {
-  const lang = z.string().default("en");
-  const [A, B] = [z.strictObject({ a: z.number() }), z.strictObject({ b: z.number() })];
-  const row = { email: "a@b", part: { a: 1, b: 2 } };
-
-  for (const [part, sent] of [[z.intersection(A, B), row.part], [A.catch({ a: 0 }), { a: 1 }]]) {
-    const views = z.union([z.object({ lang, part }), z.object({ lang, email: z.string() })]);
-    assertEquals(await send(views, row), { part: sent });
-  }
-
-  const Rejecting = A.extend({ lang }).and(z.strictObject({ email: z.string() }));
-  const views = z.union([Rejecting, z.object({ b: z.number() })]);
-  assertEquals(await send(views, { a: 1, b: 2, email: "a@b" }), { b: 2 });
-});
-
-const KEY_SCHEMAS = {
-  enum: z.enum(["a"]),
-  union: z.union([z.literal("a"), z.literal("b")]),
-  pattern: z.string().regex(/^A$/i),
-  length: z.string().max(1),
-  refinement: z.string().refine((name) => name < "b"),
-};
-
-ifAllowed.test("A record declares only the keys that its schema admits", async () => {
-  const row = { id: 1, a: "x", ...HASH };
-  for (const [name, keys] of Object.entries(KEY_SCHEMAS)) {
-    const Texts = z.partialRecord(keys, z.string());
-    assertEquals(await send(Texts, row), { a: "x" }, name);
-    assertEquals(await send(Texts.nullable(), row), { a: "x" }, name);
-
-    const part = z.object({ id: z.number() }).and(Texts);
-    assertEquals(await send(part, row), { id: 1, a: "x" }, name);
-
-    const lang = z.string().default("en");
-    const views = z.union([z.object({ lang, part }), z.object({ lang, email: z.string() })]);
-    assertEquals(await send(views, { part: row, email: "a@b" }), { part: { id: 1, a: "x" } }, name);
-
-    const Others = z.record(z.literal("other"), z.string());
-    assertEquals(await send(z.union([Texts, Others]), { other: "x" }), { other: "x" }, name);
-  }
-
-  const byId = { 1: "x", 2.5: "y", ...HASH };
-  assertEquals(await send(z.record(z.number(), z.string()), byId), { 1: "x", 2.5: "y" });
-  assertEquals(await send(z.record(z.int(), z.string()), byId), { 1: "x" });
-  assertEquals(await send(z.record(z.literal([1]), z.string()), byId), { 1: "x" });
-
-  const short = v.record(v.pipe(v.string(), v.maxLength(1)), v.string());
-  assertEquals(await send(toStandardJsonSchema(short), row), { a: "x" });
-});
-
 ifAllowed.test("ArkType's index signature declares its members, whatever its keys are", async () => {
   const keySchemas = [
     type("string < 2"),
@@ -525,53 +348,6 @@ ifAllowed.test("ArkType's index signature checks keys that are dates, URLs or JS
   }
 });
 
-ifAllowed.test("A record with optional values fits a union without all of its keys", async () => {
-  for (const value of [z.number().optional(), z.number().default(0), z.unknown()]) {
-    const Counts = z.record(z.enum(["open", "done"]), value);
-    assertEquals(await send(Counts.nullable(), { open: 1, ...HASH }), { open: 1 });
-  }
-});
-
-ifAllowed.test("A strict object that declares nothing of a value gives way to a record", async () => {
-  const names = { en: "Tea", de: "Tee" };
-  const unions = [
-    z.union([z.strictObject({}), z.record(z.enum(["en", "de"]), z.string())]),
-    z.union([z.strictObject({ error: z.string().optional() }), z.record(z.string(), z.string())]),
-    toStandardJsonSchema(v.union([v.strictObject({}), v.record(v.string(), v.string())])),
-  ];
-  for (const union of unions) assertEquals(await send(union, names), names);
-  assertEquals(await send(z.strictObject({}).nullable(), names), {});
-});
-
-ifAllowed.test("A key is not held to the checks that come before its transform", async () => {
-  const lower = /^[a-z]+$/;
-  const Rates = z.record(z.string().regex(lower).toUpperCase().max(3), z.number());
-  assertEquals(await send(Rates, { eur: 1 }, { transforms: "run" }), { EUR: 1 });
-  assertEquals(await send(Rates, { EUR: 1, TOKEN: 2 }, { transforms: "skip" }), { EUR: 1 });
-
-  const key = v.pipe(v.string(), v.regex(lower), v.toUpperCase());
-  const skip = { transforms: "skip" };
-  assertEquals(await send(v.record(key, v.number()), { EUR: 1 }, skip), { EUR: 1 });
-});
-
-ifAllowed.test("A union that its library runs is chosen by dates and `bigint`s, not their text", async () => {
-  const libraries = [v, zodMini, zod3];
-  for (const { object, union, date, bigint, number, string, record, unknown } of libraries) {
-    const Post = object({ id: bigint(), at: date() });
-    const post = { id: 1n, at: new Date(0), ...HASH };
-    const sent = { id: "1", at: SENT.at };
-    const others = [object({ error: number() }), object({}), record(string(), unknown())];
-    for (const options of [{}, { transforms: "skip" }]) {
-      for (const other of others) {
-        const Page = object({ post: union([Post, other]) });
-        assertEquals(await send(Page, { post }, options), { post: sent });
-      }
-    }
-    const AsText = union([object({ at: string() }), object({ error: number() })]);
-    assertEquals(await send(AsText, post), { at: SENT.at });
-  }
-});
-
 ifAllowed.test("A required property may be `undefined` where its schema admits that", async () => {
   const schemas = [
     z.object({ id: z.number(), details: z.unknown() }).nullable(),
@@ -607,19 +383,7 @@ ifAllowed.test("A union that its library runs tells a string from a date or a `b
 
 ifAllowed.test("A transformed optional property may be absent from a nullable object", async () => {
   const User = z.object({ id: z.number(), bio: z.string().optional().transform((x) => x?.trim()) });
-  for (const transforms of ["run", "skip"]) {
-    assertEquals(await send(User.nullable(), { id: 1, ...HASH }, { transforms }), { id: 1 });
-  }
-});
-
-ifAllowed.test("zod's transform also runs for an absent optional property", async () => {
-  const bio = z.string().optional().transform((text) => text ?? "none");
-  const User = z.object({ id: z.number(), bio, hidden: bio.meta({ writeOnly: true }) });
-  const [run, sent] = [{ transforms: "run" }, { id: 1, bio: "none" }];
-  assertEquals(await send(User, { id: 1 }, run), sent);
-  assertEquals(await send(User.nullable(), { id: 1 }, run), sent);
-  assertEquals(await send(z.union([User, z.object({})]), { id: 1, hidden: "a" }, run), sent);
-  assertEquals(await send(User, { id: 1 }, { transforms: "skip" }), { id: 1 });
+  assertEquals(await send(User.nullable(), { id: 1, ...HASH }), { id: 1 });
 });
 
 ifAllowed.test("zod's alternative is complete with a property that is `undefined`", async () => {
@@ -631,50 +395,18 @@ ifAllowed.test("zod's alternative is complete with a property that is `undefined
   assertEquals(await send(z.union([User, z.object({})]), { name: "Ada" }), {});
 });
 
-ifAllowed.test("A union that its library runs takes the first alternative that JSON fits too", async () => {
-  for (const library of [v, zodMini, zod3]) {
-    const { object, strictObject, union, bigint, number, string, record, unknown } = library;
-    const row = { id: 1n, at: new Date(0), gone: undefined, ...HASH };
-    const sent = { id: "1", at: SENT.at };
-    for (const other of [object({}), record(string(), unknown())]) {
-      const Views = union([object({ id: bigint(), at: string() }), other]);
-      assertEquals(await send(Views, row), sent);
-      assertEquals(await send(Views, { toJSON: () => row }), sent);
-    }
-
-    const Strict = union([strictObject({ id: number() }), object({})]);
-    assertEquals(await send(Strict, { id: 1, gone: undefined }), { id: 1 });
-    const Meta = object({ at: union([record(string(), unknown()), string()]) });
-    assertEquals(await send(Meta, row), { at: SENT.at });
-  }
-});
-
 ifAllowed.test("A later alternative does not undo a transform of `zod/mini`", async () => {
   const { looseObject, object, pipe, string, transform, union } = zodMini;
   const Masked = object({ card: pipe(string(), transform((text) => `**${text.slice(-2)}`)) });
   for (const other of [looseObject({}), object({ card: string() })]) {
-    const sent = await send(union([Masked, other]), { card: "4212", ...HASH }, {
-      transforms: "run",
-    });
+    const sent = await send(union([Masked, other]), { card: "4212", ...HASH });
     assertEquals(sent, { card: "**12" });
-  }
-});
-
-ifAllowed.test("An alternative is not chosen for an `undefined` property alone", async () => {
-  for (const { looseObject, object, string, union, unknown } of [v, zodMini]) {
-    const Result = union([object({ data: unknown() }), object({ error: string() })]);
-    assertEquals(await send(Result, { data: undefined, error: "No" }), { error: "No" });
-    assertEquals(await send(Result, { data: undefined, ...HASH }), {});
-
-    const id = string();
-    const Open = union([object({ id, data: unknown() }), looseObject({ id, error: string() })]);
-    assertEquals(await send(Open, { id: "a", data: undefined, error: "No", ...HASH }), { id: "a" });
   }
 });
 
 ifAllowed.test("Digits with a leading zero are not taken for a `bigint`", async () => {
   const Zip = z.object({ zip: z.union([z.bigint().transform(String), z.string()]) });
-  assertEquals(await send(Zip, { zip: "01234" }, { transforms: "run" }), { zip: "01234" });
+  assertEquals(await send(Zip, { zip: "01234" }), { zip: "01234" });
 });
 
 ifAllowed.test("An alternative with an `undefined` property gives way to no open or private one", async () => {
@@ -688,5 +420,5 @@ ifAllowed.test("An alternative with an `undefined` property gives way to no open
 
   const Public = v.object({ data, error: v.pipe(error, v.trim()) });
   const Views = v.union([Public, v.object({ error, passwordHash: v.string() })]);
-  assertEquals(await send(Views, row, { transforms: "skip" }), { error: "No" });
+  assertEquals(await send(Views, row), { error: "No" });
 });

@@ -1,6 +1,6 @@
 /** Looks into the schemas of zod 4. */
 import type { StandardSchema } from "../../../_internal/standard_schema.ts";
-import type { Library, Parts } from "./_parts.ts";
+import { FUNCTION, type Library, type Parts } from "./_parts.ts";
 
 /** Each type of schema has some of these members. */
 interface Definition {
@@ -26,12 +26,6 @@ interface Definition {
 interface Node extends StandardSchema {
   readonly _zod: { def: Definition; innerType: Node; optin?: string };
   clone(definition: Definition): Node;
-  meta?(): { writeOnly?: unknown } | undefined;
-}
-
-/** The schemas of `zod/mini` have no `meta()`. */
-interface WithRegistry {
-  __zod_globalRegistry?: { get(node: Node): { writeOnly?: unknown } | undefined };
 }
 
 function structureOf(node: Node): Parts {
@@ -41,17 +35,11 @@ function structureOf(node: Node): Parts {
   const overwrites = (def.checks ?? []).flatMap(({ _zod }) => _zod.def.tx ?? []);
   if (overwrites.length > 0) {
     const input = node.clone({ ...def, checks: [] });
-    return {
-      kind: "transform",
-      input,
-      stages: overwrites.map((run) => ({ run, keepsType: true })),
-    };
+    return { kind: "transform", input, stages: [FUNCTION] };
   }
   if (def.coerce) return { kind: "fallback", inner: [node.clone({ ...def, coerce: false })] };
 
-  const own = def.transform
-    ? [{ run: (value: unknown) => def.transform!(value, { value, issues: [] }) }]
-    : [];
+  const own = def.transform ? [FUNCTION] : [];
   switch (def.type) {
     case "object": {
       // The other members of a strict object are undeclared, as those of a plain object are.
@@ -95,13 +83,9 @@ function structureOf(node: Node): Parts {
 
 /** zod's description. */
 export const ZOD: Library = {
-  keepsUndeclared: false,
   partsOf(schema) {
     const node = schema as Node;
-    // The registry of zod 4 throws for a schema of zod 3.
-    if (node._zod === undefined) return { kind: "other" };
-
-    const meta = node.meta?.() ?? (globalThis as WithRegistry).__zod_globalRegistry?.get(node);
-    return { ...structureOf(node), isWriteOnly: meta?.writeOnly === true };
+    // A schema of zod 3 may be a part of one of zod 4.
+    return node._zod === undefined ? { kind: "other" } : structureOf(node);
   },
 };

@@ -9,19 +9,6 @@ import {
 } from "../../_internal/declared_properties.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 
-/** Checks the constraints of one schema on one value, without those of its subschemas. */
-export type Constraints = (keywords: Keywords, value: unknown) => boolean;
-
-/**
- * A keyword that is `true` for an object that rejects undeclared properties, since one that strips them
- * has the same JSON Schema in zod. A schema that overrules the objects in it has the constraint that
- * decides instead.
- */
-export const STRICT = "x-groundwork-strict";
-
-/** A keyword for a schema that admits `undefined`, which JSON leaves out. */
-export const ADMITS_UNDEFINED = "x-groundwork-undefined";
-
 /** Tells whether a parsed value has the `type` of a schema. */
 export function hasType(schema: Keywords, value: unknown): boolean {
   if (schema.type === undefined) return true;
@@ -39,20 +26,10 @@ export function isContainer(value: unknown): value is object {
 
 /** How closely a value must follow a schema. */
 export interface ShapeOptions {
-  /** What else a value must pass. */
-  readonly constraints?: Constraints | undefined;
-  /** Tells whether the schema of a record's keys admits a name. By default, it admits all. */
-  readonly admitsName?: (schema: Subschema, name: string) => boolean;
-  /** Tells whether the handler gave a property that is now absent, as one that is `undefined`. */
-  readonly wasGiven?: (object: object, name: string) => boolean;
-  /** Whether a required property may be absent if it is `writeOnly` or can be `undefined`. */
-  readonly mayLackUnsent?: boolean;
-  /** Whether a required property that has a default may be absent. */
-  readonly mayLackDefaults?: boolean;
-  /** Whether undeclared properties do count in a record. */
-  readonly hasStrictRecords?: boolean;
-  /** Whether undeclared properties do count in the objects that reject them. */
-  readonly hasStrictObjects?: boolean;
+  /** Tells whether the schema of a record's keys admits a name. */
+  readonly admitsName: (schema: Subschema, name: string) => boolean;
+  /** Whether an object may lack a `writeOnly` property, and a record may have undeclared keys. */
+  readonly isLenient: boolean;
 }
 
 /**
@@ -63,7 +40,6 @@ export interface ShapeOptions {
 export class Shapes {
   readonly #reader: SchemaReader;
   readonly #options: ShapeOptions;
-  #lenient: Shapes | undefined;
   readonly #verdicts = new Map<Subschema, Map<unknown, boolean>>();
   readonly #enums = new Map<unknown[], { scalars: Set<unknown>; containers: unknown[] }>();
 
@@ -77,13 +53,6 @@ export class Shapes {
     if (typeof schema !== "object") return schema !== false;
 
     const keywords = this.#reader.keywordsOf(schema);
-    const { constraints, hasStrictObjects, hasStrictRecords } = this.#options;
-    if ((hasStrictObjects || hasStrictRecords) && isContainer(keywords[STRICT])) {
-      const options = { ...this.#options, hasStrictObjects: false, hasStrictRecords: false };
-      this.#lenient ??= new Shapes(this.#reader, options);
-      return this.#lenient.fits(schema, value);
-    }
-
     if (!hasType(keywords, value) || !this.hasLiteral(keywords, value)) return false;
     // Libraries write their type `never` as `{ not: {} }`.
     if (isSame({}, keywords.not)) return false;
@@ -91,11 +60,9 @@ export class Shapes {
 
     const fits = (inner: Subschema) => this.fits(inner, value);
     if (!((keywords.allOf ?? []) as Subschema[]).every(fits)) return false;
-    // Every alternative is tried, so that one walk meets all the constraints that may matter.
-    if (!unionsOf(keywords).every((union) => union.map(fits).includes(true))) return false;
+    if (!unionsOf(keywords).every((union) => union.some(fits))) return false;
 
-    if (isContainer(value) && !this.#partsFit(keywords, value)) return false;
-    return constraints?.(keywords, value) ?? true;
+    return !isContainer(value) || this.#partsFit(keywords, value);
   }
 
   #fitsTarget(keywords: Keywords, value: unknown): boolean {
@@ -118,36 +85,24 @@ export class Shapes {
     return scalars.has(value) || containers.some((literal) => isSame(literal, value));
   }
 
-  /** Whether an object may lack a required property, which has this schema. */
-  #mayLack(object: object, name: string, schema: Subschema | undefined): boolean {
-    const targetOf = (referring: Keywords) => this.#reader.targetOf(referring);
-    if (typeof schema !== "object") return false;
-
-    const target = typeof schema.$ref === "string" ? targetOf(schema) : schema;
-    const has = (keyword: string) => keyword in schema || isContainer(target) && keyword in target;
-    const { mayLackDefaults = false, mayLackUnsent = false, wasGiven } = this.#options;
-    if (has(ADMITS_UNDEFINED) && (mayLackUnsent || wasGiven?.(object, name))) return true;
-    return mayLackDefaults && has("default") || mayLackUnsent && isWriteOnly(schema, targetOf);
-  }
-
   #partsFit(keywords: Keywords, value: object): boolean {
     if (Array.isArray(value)) {
-      return value.every((item, at) => this.fits(schemaOfItem(keywords, value, at), item));
+      return value.every((item, at) => this.fits(schemaOfItem(keywords, at), item));
     }
 
+    const { admitsName, isLenient } = this.#options;
+    const targetOf = (referring: Keywords) => this.#reader.targetOf(referring);
     const required = (keywords.required ?? []) as string[];
     const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
     const isMet = (name: string) =>
-      Object.hasOwn(value, name) || this.#mayLack(value, name, properties[name]);
+      Object.hasOwn(value, name) || isLenient && isWriteOnly(properties[name], targetOf);
     if (!required.every(isMet)) return false;
 
-    const { admitsName, hasStrictObjects, hasStrictRecords } = this.#options;
     const names = (keywords.propertyNames ?? true) as Subschema;
     const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
     const memberFits = ([name, member]: [string, unknown]) => {
       if (Object.hasOwn(properties, name)) return this.fits(properties[name], member);
-      if (hasStrictObjects && keywords[STRICT] === true) return false;
-      if (admitsName?.(names, name) === false) return !hasStrictRecords;
+      if (!admitsName(names, name)) return isLenient;
       return this.fits(others as Subschema, member);
     };
     return Object.entries(value).every(memberFits);

@@ -1,6 +1,6 @@
 import { mayHaveLongInteger } from "../../_internal/exact_integer.ts";
 import { refuseRounded } from "../forms/long_integers.ts";
-import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import {
   checkSchema,
   describePath,
@@ -9,15 +9,11 @@ import {
   type StandardSchema,
 } from "../../_internal/standard_schema.ts";
 import { toBodyError } from "../request/body_error.ts";
-import { responseOf } from "../routing/compose.ts";
-import { jsonSchemaOf } from "../_json_schema_of.ts";
-import type { DeclaredJson } from "../response/json_text.ts";
+import { jsonSchemaOf } from "./json_schema_of.ts";
 import type { Context, RouteHandler, StatusResponse } from "../context.ts";
 import type { JsonResponse } from "../response/types.ts";
 import { HttpError } from "../http_error.ts";
-import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
-import { responseFilter, responseWriter } from "./_declared_responses.ts";
-import { checkResponseSchemas } from "./_response_checks.ts";
+import { DeclaredResponses } from "./_responses.ts";
 import { FieldReader, type ReadFields } from "../forms/field_reader.ts";
 import type { FormOptions } from "../forms/form_options.ts";
 import { zoneNamed } from "../forms/local_time.ts";
@@ -32,7 +28,7 @@ import type {
   ValidationIssue,
   ValidationProblem,
   Validator,
-} from "./validation_types.ts";
+} from "./types.ts";
 
 export type { SchemaIssue, SchemaResult, StandardSchema };
 
@@ -48,7 +44,6 @@ const RULES: OptionRules<RouteDescription & FormOptions> = {
   omitEmpty: "boolean",
   timeZone: either("string", "function"),
   onInvalid: "function",
-  transforms: oneOf("run", "skip"),
   summary: "string",
   description: "string",
   operationId: "string",
@@ -75,9 +70,35 @@ export type ValidatorInput<Given> = Given extends StandardSchema<infer Input, in
   : Given extends (value: infer Input) => unknown ? Input
   : never;
 
-/** The type of a response. Nothing validates it, so it gets no defaults from a `JsonSchema`. */
-type ResponseValue<Schema> = Schema extends { readonly "~valid": infer Value } ? Value
-  : ValidatorOutput<Schema>;
+/** The schemas directly inside one of zod, by its public definition. */
+type ZodParts<Definition> =
+  | (Definition extends { shape: infer Shape } ? Shape[keyof Shape] : never)
+  | Definition[keyof Definition & ("element" | "innerType" | "valueType" | "left" | "right")]
+  | (Definition extends { options: readonly (infer Option)[] } ? Option : never)
+  | (Definition extends { items: readonly (infer Item)[] } ? Item : never);
+
+/** `true` if a schema of zod has a codec in its first eight levels, and otherwise `never`. */
+type FindCodec<Schema, Levels extends 0[] = []> = Levels["length"] extends 8 ? never
+  : Schema extends { def: infer Definition }
+    ? Definition extends { reverseTransform: unknown } ? true
+    : FindCodec<ZodParts<Definition>, [...Levels, 0]>
+  : never;
+
+/** The value that a handler gives to the schema of a response. */
+type Returned<Schema> = Schema extends { readonly "~valid": infer Value } ? Sendable<Value>
+  : Schema extends null | string ? never
+  : [FindCodec<Schema>] extends [never] ? Unchanging<ValidatorInput<Schema>>
+  : Unchanging<ValidatorOutput<Schema>>;
+
+/** The value that the schema of a response makes of it. */
+type Sent<Schema> = [FindCodec<Schema>] extends [never] ? ValidatorOutput<Schema>
+  : ValidatorInput<Schema>;
+
+/** A type that also admits `readonly` lists and properties. */
+type Unchanging<Value> = unknown extends Value ? Value
+  : Value extends string | number | bigint | boolean | Date | ((...args: never[]) => unknown)
+    ? Value
+  : { readonly [Key in keyof Value]: Unchanging<Value[Key]> };
 
 /** The values that become this type in JSON: a `Date`, a `bigint` or bytes may stand for a string. */
 type Sendable<Json> = Json extends string
@@ -90,8 +111,8 @@ type Sendable<Json> = Json extends string
  * @internal
  */
 type Declared<Schemas> = {
-  [Status in keyof Schemas & number]: Schemas[Status] extends null ? never
-    : StatusResponse<ResponseValue<Schemas[Status]>, Status>;
+  [Status in keyof Schemas & number]: Schemas[Status] extends null | string ? never
+    : StatusResponse<Sent<Schemas[Status]>, Status>;
 }[keyof Schemas & number];
 
 /** The statuses that a handler is refused unless its route declares them. */
@@ -110,26 +131,12 @@ type OtherStatus<Status, All extends number> = Status extends number
 type Allowed<Schemas> =
   | Response & { readonly "~json"?: never }
   // No response is of this type, but `c.json()` learns from it which literals not to widen.
-  | JsonResponse<Sendable<ResponseValue<Schemas[keyof Schemas]>>> & { readonly "~hint": true }
+  | JsonResponse<Returned<Schemas[keyof Schemas]>> & { readonly "~hint": true }
   | {
     [Status in keyof Schemas]:
-      & JsonResponse<Sendable<ResponseValue<Schemas[Status]>>>
+      & JsonResponse<Returned<Schemas[Status]>>
       & { readonly [Other in `~${OtherStatus<Status, keyof Schemas & number>}`]?: never };
   }[keyof Schemas];
-
-/**
- * The responses that a handler may also make if its route runs the transforms: their input.
- *
- * @internal
- */
-type AllowedInput<Route extends RouteDescription> = Route["transforms"] extends "run" ? Allowed<
-    {
-      [Status in keyof Route["responses"]]: {
-        readonly "~valid": ValidatorInput<Route["responses"][Status]>;
-      };
-    }
-  >
-  : never;
 
 /**
  * The parts of a request that were checked, with their types.
@@ -223,10 +230,6 @@ async function read(
   }
 }
 
-/** A function that takes apart what is not there fails in the engine's words, which help no client. */
-const ENGINES_WORDS =
-  /^Cannot (?:destructure|read|convert|use)|^(?:undefined|null|object null) |is not a function/;
-
 /** A list of one arrives as its item. A schema that we cannot look into asks for it in an issue. */
 async function checkFields(schema: StandardSchema, fields: Parts): Promise<SchemaResult<unknown>> {
   const result = await checkSchema(schema, fields);
@@ -254,11 +257,25 @@ async function check(
   try {
     return { value: await validator(value) };
   } catch (error) {
-    // One that has a status of its own is meant so; a fault of the function is not the client's.
-    if (error instanceof HttpError || isInternalFailure(error)) throw error;
-    const isTold = error instanceof Error && !ENGINES_WORDS.test(error.message);
-    return { issues: [{ message: isTold ? error.message : `not the ${part} that is expected` }] };
+    const issues = findIssues(error);
+    if (issues === undefined) throw error;
+    return { issues };
   }
+}
+
+/** Returns what a function's error tells the client: a 400's message, or the issues of a schema. */
+function findIssues(error: unknown): readonly SchemaIssue[] | undefined {
+  if (error instanceof ValidationError) return undefined;
+  if (error instanceof HttpError) {
+    return error.status === 400 ? [{ message: error.message }] : undefined;
+  }
+
+  const issues = (error as { issues?: unknown } | undefined)?.issues;
+  if (!Array.isArray(issues)) return undefined;
+  // A `JsonSchema` reports a path as a JSON Pointer.
+  return issues.map((issue) =>
+    typeof issue.path === "string" ? { ...issue, path: issue.path.split("/").slice(1) } : issue
+  );
 }
 
 /** The names of headers that a schema spells with capitals. A request has them in lower case. */
@@ -310,16 +327,10 @@ function complaintsOf(error: unknown, { part, read }: SentForm): Complaint[] {
   return error.issues.map(({ path, message }) => ({ path: path.split("."), message }));
 }
 
-function isStrictRoute({ responses, strict, transforms }: RouteDescription): boolean {
-  if (responses === undefined) {
-    if (strict) throw new TypeError('Cannot use validate(): "strict" needs "responses"');
-    return false;
-  }
-
-  if (transforms !== undefined && strict === false) {
-    throw new TypeError('Cannot use validate(): "transforms" has no effect with strict: false');
-  }
-  return strict ?? true;
+function isStrictRoute({ responses, strict }: RouteDescription): boolean {
+  if (responses !== undefined) return strict ?? true;
+  if (strict) throw new TypeError('Cannot use validate(): "strict" needs "responses"');
+  return false;
 }
 
 /**
@@ -327,22 +338,22 @@ function isStrictRoute({ responses, strict, transforms }: RouteDescription): boo
  * issues are reported together, as a {@linkcode ValidationError}. `openApi()` describes the route
  * by the same schemas.
  *
- * Up to 100 issues are reported for each part. If a validating function throws, the client sees the
- * error's message, unless the error is a failure of the network, a file or a database. To hide any
- * other error, catch it and throw `new HttpError(500)`.
+ * Up to 100 issues are reported for each part. A validating function refuses a value with
+ * `new HttpError(400, message)`, or with the error of a schema's `parse()`. Any other error is handled
+ * like one of the handler.
  *
  * The schema's library decides what a handler gets: zod and Valibot remove undeclared properties,
  * while ArkType needs `"+": "delete"`.
  *
  * @example With a function
  * ```ts
- * import { App, validate } from "@groundwork/std/web";
+ * import { App, HttpError, validate } from "@groundwork/std/web";
  * import { assertEquals } from "@std/assert";
  *
  * function page(query: { page?: string }): { page: number } {
  *   const page = Number(query.page ?? 1);
- *   if (!Number.isInteger(page) || page < 1) throw new Error("page must be a number from 1 on");
- *   return { page };
+ *   if (Number.isInteger(page) && page >= 1) return { page };
+ *   throw new HttpError(400, "page must be a number from 1 on");
  * }
  *
  * const app = new App();
@@ -366,8 +377,8 @@ function isStrictRoute({ responses, strict, transforms }: RouteDescription): boo
  * ```
  *
  * @throws {TypeError} If a request part is unknown or has no validator, if `strict` has no
- * `responses`, if a response schema leaves open what to send, as a transform does without
- * `transforms`, if `onInvalid` has no form or query, or if the time zone is unknown.
+ * `responses`, if a response schema cannot keep undeclared or `writeOnly` values from being
+ * sent, if `onInvalid` has no form or query, or if the time zone is unknown.
  *
  * @category Start here
  */
@@ -394,11 +405,7 @@ export function validate<
   handler: (
     context: Context<PathParameters, Variables>,
     valid: ValidInput<Validators>,
-  ) => NoInfer<
-    | Allowed<Validators["responses"]>
-    | AllowedInput<Validators>
-    | Promise<Allowed<Validators["responses"]> | AllowedInput<Validators>>
-  >,
+  ) => NoInfer<Allowed<Validators["responses"]> | Promise<Allowed<Validators["responses"]>>>,
 ): ValidatedHandler<
   PathParameters,
   Variables,
@@ -415,6 +422,12 @@ export function validate(
         "write validate({ json: schema }, (c, { json }) => …) as the route's handler",
     );
   }
+  if (Object.hasOwn(validators ?? {}, "transforms")) {
+    throw new TypeError(
+      'Cannot use validate() with "transforms": a response\'s schema always runs, ' +
+        "so remove the option and return the schema's input",
+    );
+  }
   const description = checkOptions("validate()", validators, RULES);
   const entries = Object.entries(validators)
     .filter(([name]) => name in READERS) as [keyof RequestValidators, Validator][];
@@ -424,11 +437,8 @@ export function validate(
   }
   if (typeof handler !== "function") throw new TypeError("Cannot use validate() without a handler");
 
-  const { responses = {}, transforms, omitEmpty = false } = description;
-  const isStrict = isStrictRoute(description);
-  let areResponsesChecked = !isStrict || checkResponseSchemas(responses, transforms, "definition");
-  const filter = isStrict ? responseFilter(responses, transforms) : undefined;
-  const write = filter && responseWriter(responses);
+  const { responses = {}, omitEmpty = false } = description;
+  const declared = isStrictRoute(description) ? new DeclaredResponses(responses) : undefined;
   const headerNames = capitalizedNames(description.headers);
   const readers = new Map(entries.map(([part, validator]) => [part, new FieldReader(validator)]));
 
@@ -440,8 +450,6 @@ export function validate(
   }
 
   const run = async (c: Context, zoneName?: string, onForm?: (form: SentForm) => void) => {
-    areResponsesChecked ||= checkResponseSchemas(responses, transforms, "request");
-
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     for (const [part, validator] of entries) {
@@ -449,11 +457,12 @@ export function validate(
       let result = await read(part, validator, reader, c);
       if (result.issues === undefined && part === "json") {
         const json = result.value;
-        result = await check(part, validator, json);
+        result = await check(part, validator, reader.reviveJson(json));
         if (mayHaveLongInteger(json)) result = refuseRounded(json, result);
       } else if (result.issues === undefined) {
         const sent = result.value as readonly Field[];
-        const fields = part === "headers" ? withSpellings(sent, headerNames) : sent;
+        const named = part === "headers" ? withSpellings(sent, headerNames) : sent;
+        const fields = part === "headers" || part === "params" ? reader.splitLists(named) : named;
         const read = await reader.read(fields, {
           isForm: part === "form",
           omitEmpty: omitEmpty && (part === "form" || part === "query"),
@@ -476,20 +485,8 @@ export function validate(
     }
     if (issues.length > 0) throw new ValidationError(issues);
 
-    if (write === undefined) return await handler(c, valid as never);
-
-    const outer = c.declaredJson;
-    const declared: DeclaredJson = c.declaredJson = { write, response: undefined };
-    let response: Response;
-    try {
-      response = responseOf(c, await handler(c, valid as never));
-    } finally {
-      c.declaredJson = outer;
-    }
-    if (response === declared.response) return response;
-
-    const { whole } = declared;
-    return await filter!(response, whole?.response === response ? whole.value : undefined);
+    if (declared === undefined) return await handler(c, valid as never);
+    return await declared.run(c, () => handler(c, valid as never));
   };
 
   const runForm = async (c: Context) => {

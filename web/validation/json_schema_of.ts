@@ -1,6 +1,6 @@
 /** Converts the schemas of validation libraries to JSON Schema, with values as `c.json()` writes them. */
-import type { Keywords } from "../_internal/declared_properties.ts";
-import type { StandardSchema } from "../_internal/standard_schema.ts";
+import type { Keywords } from "../../_internal/declared_properties.ts";
+import type { StandardSchema } from "../../_internal/standard_schema.ts";
 
 const DATE_TIME = { type: "string", format: "date-time" };
 const DIGITS = { type: "string", pattern: "^-?[0-9]+$" };
@@ -10,7 +10,7 @@ const FILE = { type: "string", format: "binary" };
 const JSON_FORMS: Readonly<Record<string, Keywords>> = { date: DATE_TIME, bigint: DIGITS };
 
 interface ZodNode {
-  zodSchema: { _zod: { def: { type: string }; bag?: { Class?: unknown } } };
+  zodSchema: { _zod: { def: { type: string; catchall?: unknown }; bag?: { Class?: unknown } } };
   jsonSchema: Keywords;
 }
 
@@ -25,7 +25,7 @@ interface ValibotAction {
 }
 
 /** Valibot's transformations whose output has the type of their input. */
-export const KEEPS_TYPE: RegExp =
+const KEEPS_TYPE =
   /^(?:trim|normalize|brand|flavor|readonly|guard|filter_items|sort_items|to_(?:lower|upper|min|max)_)/;
 
 /** Describes an action that JSON Schema cannot express, such as `trim()` or `check()`. */
@@ -43,7 +43,7 @@ function isUpload(kind: unknown): boolean {
 }
 
 /** Without these options, each library throws for a `Date`. */
-export function libraryOptionsOf(vendor: string, opaque: Keywords): Record<string, unknown> {
+function libraryOptionsOf(vendor: string): Record<string, unknown> {
   if (vendor === "valibot") {
     return {
       overrideSchema: ({ valibotSchema: { type, class: kind } }: ValibotNode) =>
@@ -56,40 +56,38 @@ export function libraryOptionsOf(vendor: string, opaque: Keywords): Record<strin
   if (vendor === "arktype") {
     const fallback = {
       date: () => ({ ...DATE_TIME }),
-      domain: ({ domain }: { domain: string }) => ({ ...JSON_FORMS[domain] ?? opaque }),
+      domain: ({ domain }: { domain: string }) => ({ ...JSON_FORMS[domain] }),
       proto: ({ base, proto }: { base: Keywords; proto: unknown }) =>
         isUpload(proto) ? { ...FILE } : base,
+      // The base would give the last items of a tuple the schema of those before them.
+      arrayPostfix: ({ base, elements }: { base: Keywords; elements: Keywords[] }) => ({
+        ...base,
+        items: { anyOf: [base.items ?? {}, ...elements] },
+      }),
       default: ({ base }: { base: Keywords }) => base,
     };
     return { fallback };
   }
 
   const override = ({ zodSchema, jsonSchema }: ZodNode) => {
-    const { type } = zodSchema._zod.def;
-    Object.assign(
-      jsonSchema,
-      isUpload(zodSchema._zod.bag?.Class)
-        ? FILE
-        : type === "transform" || type === "custom"
-        ? opaque
-        : JSON_FORMS[type],
-    );
+    const { type, catchall } = zodSchema._zod.def;
+    Object.assign(jsonSchema, isUpload(zodSchema._zod.bag?.Class) ? FILE : JSON_FORMS[type]);
+    // zod closes only the output of a plain object, which would make two components of one schema.
+    if (type === "object" && catchall === undefined) delete jsonSchema.additionalProperties;
   };
   return { unrepresentable: "any", ...vendor === "zod" && { override } };
 }
 
 /**
  * Returns the JSON Schema of a schema's input or output, if it implements Standard JSON Schema.
- * `opaque` stands for the parts whose shape the library does not know, such as the result of a
- * transform. Throws what the library throws for a schema that it cannot convert.
+ * Throws what the library throws for a schema that it cannot convert.
  */
 export function jsonSchemaOf(
   schema: StandardSchema,
   side: "input" | "output",
-  opaque: Keywords = {},
 ): Keywords | undefined {
   const { vendor, jsonSchema } = schema["~standard"];
-  const libraryOptions = libraryOptionsOf(vendor, opaque);
+  const libraryOptions = libraryOptionsOf(vendor);
   if (vendor === "valibot") {
     libraryOptions.overrideAction = (action: ValibotAction) => describeAction(action, side);
   }

@@ -1,13 +1,12 @@
 /** Looks into the schemas of zod 3. */
 import type { StandardSchema } from "../../../_internal/standard_schema.ts";
-import type { Library, Parts } from "./_parts.ts";
+import { FUNCTION, type Library, type Parts } from "./_parts.ts";
 
 /** Each type of schema has some of these members. */
 interface Definition {
   typeName: string;
   checks?: { kind: string }[];
   shape(): Record<string, Node>;
-  unknownKeys: string;
   catchall: Node;
   keyType: Node;
   valueType: Node;
@@ -19,7 +18,7 @@ interface Definition {
   right: Node;
   getter(): Node;
   schema: Node;
-  effect: { type: string; transform(value: unknown, context: object): unknown };
+  effect: { type: string };
   in: Node;
   out: Node;
   innerType?: Node;
@@ -35,10 +34,9 @@ const OVERWRITES = ["trim", "toLowerCase", "toUpperCase"];
 function effectOf({ schema, effect }: Definition): Parts {
   if (effect.type === "refinement") return { kind: "all", inner: [schema] };
 
-  const stage = { run: (value: unknown) => effect.transform(value, { addIssue() {}, path: [] }) };
   return effect.type === "preprocess"
-    ? { kind: "transform", stages: [stage, schema] }
-    : { kind: "transform", input: schema, stages: [stage] };
+    ? { kind: "transform", stages: [FUNCTION, schema] }
+    : { kind: "transform", input: schema, stages: [FUNCTION] };
 }
 
 function stringOf(node: Node): Parts {
@@ -62,10 +60,9 @@ function partsOf(schema: StandardSchema): Parts {
     case "ZodObject": {
       const hasCatchall = def.catchall._def.typeName !== "ZodNever";
       const signatures = hasCatchall ? [{ value: def.catchall }] : [];
-      const isOpen = def.unknownKeys === "passthrough";
       const members = def.shape();
       const isOptional = (name: string) => isOptionalInput(members[name]!);
-      return { kind: "object", members, signatures, isOpen, isOptional };
+      return { kind: "object", members, signatures, isOptional };
     }
     case "ZodRecord": {
       const signatures = [{ key: def.keyType, value: def.valueType }];
@@ -102,4 +99,4 @@ function partsOf(schema: StandardSchema): Parts {
 }
 
 /** zod 3's description. */
-export const ZOD_3: Library = { keepsUndeclared: false, partsOf };
+export const ZOD_3: Library = { partsOf };

@@ -4,7 +4,7 @@ import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import type { RouteHandler } from "../context.ts";
 import { openApi } from "../openapi.ts";
-import type { RouteDescription } from "./validation_types.ts";
+import type { RouteDescription } from "./types.ts";
 import { validate } from "./validate.ts";
 
 const ID = { type: "object", properties: { id: { type: "integer" } }, required: ["id"] } as const;
@@ -71,7 +71,6 @@ Deno.test("A strict route responds with 500 where it cannot tell what to send", 
     [ID, 200, [ROW], "an array where its schema has object"],
     [ID, 200, { id: ROW }, "an object where its schema has integer"],
     [{ anyOf: [ID, { type: "null" }] }, 200, { ...ROW, id: "1" }, "fits no alternative"],
-    [{ $ref: "#a", $defs: { a: { $anchor: "a", ...ID } } }, 200, ROW, "Cannot follow"],
     [{ $dynamicRef: "#/$defs/a", $defs: { a: ID } }, 200, ROW, "Cannot follow"],
   ];
   for (const [schema, status, body, message] of cases) {

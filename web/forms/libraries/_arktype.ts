@@ -1,13 +1,12 @@
 /** Looks into the types of ArkType 2 and 3. */
 import type { StandardSchema } from "../../../_internal/standard_schema.ts";
-import { isSchema, type Library, type Parts } from "./_parts.ts";
+import { FUNCTION, isSchema, type Library, type Parts } from "./_parts.ts";
 
 /** Each kind of node has some of these members. */
 interface Node extends StandardSchema {
   (value: unknown): unknown;
   internal?: Node;
   kind: string;
-  meta: { writeOnly?: unknown };
   /** Version 3 has the input as the first of `morphs` instead. */
   inner: { in?: Node };
   morphs: Node[];
@@ -17,7 +16,7 @@ interface Node extends StandardSchema {
   structure?: {
     props: { key: string; kind: string; value: Node }[];
     index?: { signature: Node; value: Node }[];
-    sequence?: { tuple: { kind: string; node: Node }[]; variadic?: Node; postfix?: Node[] };
+    sequence?: { tuple: { kind: string; node: Node }[]; variadic?: Node };
   };
 }
 
@@ -25,7 +24,7 @@ function structureOf(node: Node): Parts {
   switch (node.kind) {
     case "morph": {
       const stages = [...node.inner.in ? [node.inner.in] : [], ...node.morphs]
-        .map((morph) => morph.kind === undefined ? { run: morph } : morph);
+        .map((morph) => morph.kind === undefined ? FUNCTION : morph);
       const [input, ...later] = stages;
       return isSchema(input)
         ? { kind: "transform", input, stages: later }
@@ -45,7 +44,7 @@ function structureOf(node: Node): Parts {
   if (sequence !== undefined) {
     const first = sequence.tuple.filter(({ kind }) => kind !== "variadic" && kind !== "postfix");
     const items = first.map((item) => item.node);
-    return { kind: "array", items, rest: sequence.variadic, last: sequence.postfix };
+    return { kind: "array", items, rest: sequence.variadic };
   }
   return {
     kind: "object",
@@ -57,9 +56,8 @@ function structureOf(node: Node): Parts {
 
 /** ArkType's description. */
 export const ARKTYPE: Library = {
-  keepsUndeclared: true,
   partsOf(schema) {
     const node = (schema as Node).internal ?? schema as Node;
-    return { ...structureOf(node), isWriteOnly: node.meta?.writeOnly === true };
+    return structureOf(node);
   },
 };

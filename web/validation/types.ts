@@ -2,8 +2,8 @@
 import type { SchemaIssue, StandardSchema } from "../../_internal/standard_schema.ts";
 
 /**
- * A schema, or a function that returns the value in its right form and throws an error whose message
- * tells the client what is wrong. A failure of the network, a file or a database is a 500 instead.
+ * A schema, or a function that returns the value in its right form and throws `new HttpError(400, message)`
+ * to tell the client what is wrong. An error without a status or a schema's `issues` is a 500.
  *
  * @category Validation
  */
@@ -33,11 +33,14 @@ export interface RequestValidators {
 }
 
 /**
- * The schemas of JSON responses by status, or `"default"` for all others; `null` for no JSON.
+ * The schemas of JSON responses by status, or `"default"` for all others. A media type such as
+ * `"text/csv"` stands for another kind of body, and `null` for none.
  *
  * @internal
  */
-export type ResponseSchemas = { readonly [Status in number | "default"]?: StandardSchema | null };
+export type ResponseSchemas = {
+  readonly [Status in number | "default"]?: StandardSchema | string | null;
+};
 
 /**
  * The validators of a route, and what else its OpenAPI operation says.
@@ -48,25 +51,13 @@ export interface RouteDescription extends RequestValidators {
   /** The responses. The type checker holds the handler to them; and only what they declare is sent. */
   readonly responses?: ResponseSchemas;
   /**
-   * Whether a JSON response loses the properties that its schema does not declare. A response that
-   * cannot be reduced, or a successful one whose status has no schema, becomes a 500.
-   *
-   * It cannot be reduced if an object or array fits no alternative of a union, stands where the
-   * schema has another type, or is the result of a zod transform, whose shape `.pipe()` declares.
-   * Constraints such as `minLength` are checked only where they alone tell alternatives apart, and
-   * where a schema cannot be converted to JSON Schema.
+   * Whether a JSON response is the output of its schema, without undeclared properties. A value that
+   * the schema refuses, or a successful response whose status has no schema, becomes a 500. See
+   * docs/reference/web.md#response-schemas.
    *
    * @default {true}
    */
   readonly strict?: boolean;
-  /**
-   * Whether a strict route runs the transforms of its response schemas: `"run"` if the handler
-   * returns their input, and `"skip"` if it returns their output. See
-   * docs/reference/web.md#transforms-in-responses.
-   *
-   * @default {required if a response schema has a transform}
-   */
-  readonly transforms?: "run" | "skip";
   /**
    * Makes an empty input of the form or the query absent where it would be an empty string, or, for
    * a function, a file without a name. It is still `null` where the schema allows that, and a list

@@ -1,0 +1,57 @@
+/** Reads the dates and `bigint`s of a JSON body, which JSON has as text. */
+import { setMember } from "../../_internal/records.ts";
+import { readText } from "./_scalars.ts";
+import type { Input } from "./_shape.ts";
+import { partInputs } from "./long_integers.ts";
+
+/** A recursive schema has no end of parts. */
+const MAX_SEARCHED_INPUTS = 2_000;
+
+/** The inputs that may take a text as it is. */
+const TEXTS = ["any", "text", "formatted", "decimal", "instant", "base64", "checkbox"];
+
+function isWrittenAsText({ type }: Input): boolean {
+  return type === "date" || type === "bigint";
+}
+
+/** Whether a schema may take a date or a `bigint` anywhere. */
+export function mayTakeDateOrBigInt(inputs: readonly Input[]): boolean {
+  const found = new Set(inputs);
+  for (const input of found) {
+    if (isWrittenAsText(input) || found.size > MAX_SEARCHED_INPUTS) return true;
+    if (input.type !== "object" && input.type !== "array") continue;
+
+    const shapes = input.type === "object" ? input.members.values() : input.items;
+    for (const shape of [...shapes, input.rest]) shape?.().forEach((part) => found.add(part));
+  }
+  return false;
+}
+
+function readDateOrBigInt(inputs: readonly Input[], text: string): unknown {
+  const takesText = inputs.some((input) =>
+    TEXTS.includes(input.type) || input.type === "literal" && input.value === text
+  );
+  if (takesText) return text;
+
+  const value = readText(inputs.filter(isWrittenAsText), text);
+  return value instanceof Date || typeof value === "bigint" ? value : text;
+}
+
+/** Returns a body with a date or a `bigint` for each text where the schema takes only those. */
+export function withDatesAndBigInts(body: unknown, inputs: readonly Input[]): unknown {
+  const root = { body };
+  const open: [Record<string, unknown>, string, readonly Input[]][] = [[root, "body", inputs]];
+  for (let place = open.pop(); place !== undefined; place = open.pop()) {
+    const [holder, key, taken] = place;
+    const member = holder[key];
+    if (typeof member === "string") setMember(holder, key, readDateOrBigInt(taken, member));
+    if (typeof member !== "object" || member === null) continue;
+    if (!taken.some(({ type }) => type === "object" || type === "array")) continue;
+
+    // The handler may read the request's JSON too, so that stays as it came.
+    const copy = (Array.isArray(member) ? [...member] : { ...member }) as Record<string, unknown>;
+    setMember(holder, key, copy);
+    for (const name of Object.keys(copy)) open.push([copy, name, partInputs(taken, name)]);
+  }
+  return root.body;
+}
