@@ -87,28 +87,32 @@ const PICTURE_TYPES = ["image/png", "image/jpeg", "image/webp"];
 // The schemas of requests. Any schema library would work too.
 
 function readPage({ page = "1", search = "" }: { page?: string; search?: string }) {
-  if (!/^[1-9]\d{0,5}$/.test(page)) throw new Error("page must be a number from 1 on");
+  if (!/^[1-9]\d{0,5}$/.test(page)) throw new HttpError(400, "page must be a number from 1 on");
   return { page: Number(page), search: search.toLowerCase() };
 }
 
 function readLogin({ name, password }: { name: string; password: string }) {
   if (typeof name !== "string" || typeof password !== "string") {
-    throw new Error("name and password must be text");
+    throw new HttpError(400, "name and password must be text");
   }
   return { name, password };
 }
 
 function readQuantity({ quantity }: { quantity: number }) {
   if (!Number.isInteger(quantity) || quantity < 0 || quantity > 99) {
-    throw new Error("quantity must be a whole number from 0 to 99");
+    throw new HttpError(400, "quantity must be a whole number from 0 to 99");
   }
   return quantity;
 }
 
 function readProduct({ name, cents, stock }: { name: string; cents: number; stock: number }) {
-  if (typeof name !== "string" || name.trim() === "") throw new Error("name must be text");
-  if (!Number.isInteger(cents) || cents < 0) throw new Error("cents must be a whole number");
-  if (!Number.isInteger(stock) || stock < 0) throw new Error("stock must be a whole number");
+  if (typeof name !== "string" || name.trim() === "") throw new HttpError(400, "name must be text");
+  if (!Number.isInteger(cents) || cents < 0) {
+    throw new HttpError(400, "cents must be a whole number");
+  }
+  if (!Number.isInteger(stock) || stock < 0) {
+    throw new HttpError(400, "stock must be a whole number");
+  }
   return { name: name.trim(), cents, stock };
 }
 

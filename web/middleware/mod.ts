@@ -76,14 +76,14 @@ export {
   type ValidatorInput,
   type ValidatorOutput,
   type ValidInput,
-} from "./validate.ts";
+} from "../validation/validate.ts";
 export type {
   RequestValidators,
   RouteDescription,
   ValidationIssue,
   ValidationProblem,
   Validator,
-} from "./validation_types.ts";
+} from "../validation/types.ts";
 
 // Types that the signatures above name.
 export type { Log, LogEntry } from "../../_internal/log.ts";

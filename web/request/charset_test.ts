@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
-import { validate } from "../middleware/validate.ts";
+import { validate } from "../validation/validate.ts";
 
 const inner = new App().post("/clone-on", async (c) => c.text(await c.req.text()));
 const app = new App()
