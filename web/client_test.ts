@@ -57,14 +57,14 @@ Deno.test("`client()` refuses parameters that would lead to another path", async
   }
 });
 
-Deno.test("`client()` sends dates in ISO 8601, refuses objects, and omits undefined headers", async () => {
+Deno.test("`client()` sends dates in ISO 8601, refuses a `Map`, and omits undefined headers", async () => {
   const echo = client<typeof app>("http://localhost", {
     fetch: ({ url, headers }) => Promise.resolve(new Response(`${url} ${headers.has("x-a")}`)),
   });
   const headers = { "x-a": undefined as never };
   const response = await echo.get("/", { query: { at: new Date(0) }, headers });
   assertEquals(await response.text(), "http://localhost/?at=1970-01-01T00%3A00%3A00.000Z false");
-  assertThrows(() => echo.get("/", { query: { filter: { a: 1 } } }), TypeError, '"filter"');
+  assertThrows(() => echo.get("/", { query: { filter: new Map() } }), TypeError, '"filter"');
 });
 
 Deno.test("`client()` tells responses apart by `ok` and `status`", async () => {
