@@ -28,6 +28,8 @@ interface ArkTypeSchema extends StandardSchema {
 export interface LibraryPlan {
   /** Makes the output. */
   readonly validator: StandardSchema;
+  /** Whether the output needs no search for values that JSON lacks. */
+  readonly isPlain: boolean;
   /** The JSON Schema that reduces the output, unless the library is known to do that. */
   readonly declared: SchemaReader | undefined;
   /** The JSON Schemas, of the input and of the output, that have `writeOnly` marks. */
@@ -42,7 +44,8 @@ const SIDES = ["input", "output"] as const;
 export function planResponse(schema: StandardSchema, features: LibraryFeatures): LibraryPlan {
   if (STRIPPING_VENDORS.includes(schema["~standard"].vendor)) {
     const validator = features.hasCodec ? createEncoder(schema as ZodSchema, features) : schema;
-    return { validator, declared: undefined, marking: readMarks(schema, features) };
+    const marking = readMarks(schema, features);
+    return { validator, isPlain: features.isPlain, declared: undefined, marking };
   }
 
   if (schema["~standard"].jsonSchema === undefined) {
@@ -53,7 +56,12 @@ export function planResponse(schema: StandardSchema, features: LibraryFeatures):
   }
   const readers = SIDES.map((side) => createReader(() => jsonSchemaOf(schema, side)!));
   const marking = readers.filter((reader) => reader.usesWriteOnly);
-  return { validator: withoutUndeclaredKeys(schema), declared: readers[1], marking };
+  return {
+    validator: withoutUndeclaredKeys(schema),
+    isPlain: false,
+    declared: readers[1],
+    marking,
+  };
 }
 
 /** ArkType would hand undeclared properties to a morph, whose output no JSON Schema describes. */

@@ -78,8 +78,10 @@ export class LibraryWriter implements BodyWriter {
       );
     }
 
-    const { declared, marking } = this.#getPlan();
-    if (declared === undefined && marking.length === 0) return writeBody(result.value);
+    const { declared, marking, isPlain } = this.#getPlan();
+    if (declared === undefined && marking.length === 0) {
+      return isPlain ? JSON.stringify(result.value) ?? "null" : writeBody(result.value);
+    }
 
     let body = declared === undefined
       ? JSON.parse(writeBody(result.value))

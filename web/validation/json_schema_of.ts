@@ -64,6 +64,11 @@ function libraryOptionsOf(vendor: string): Record<string, unknown> {
         ...base,
         items: { anyOf: [base.items ?? {}, ...elements] },
       }),
+      // The base lacks an index signature whose keys are more than a pattern.
+      indexKey: ({ base, value }: { base: Keywords; value: Keywords }) => ({
+        ...base,
+        additionalProperties: { anyOf: [base.additionalProperties ?? [], value].flat() },
+      }),
       default: ({ base }: { base: Keywords }) => base,
     };
     return { fallback };

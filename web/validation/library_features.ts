@@ -31,6 +31,12 @@ const CHILDREN = [
   ...["options", "left", "right", "in", "out", "pipe", "innerType", "wrapped"],
 ];
 
+/** The types of zod whose output has no `bigint`, bytes, collection or promise of its own. */
+const PLAIN_TYPES = [
+  ...["string", "number", "boolean", "null", "enum", "date"],
+  ...["object", "array", "tuple", "record", "union", "optional", "nullable", "default"],
+];
+
 /** A recursive schema can make new parts without end. */
 const MAX_PARTS = 20_000;
 
@@ -38,6 +44,8 @@ export interface LibraryFeatures {
   readonly hasCodec: boolean;
   /** Whether it has a transform of zod that cannot be reversed. */
   readonly hasOneWayTransform: boolean;
+  /** Whether `JSON.stringify()` is known to write all of its output. */
+  readonly isPlain: boolean;
   /** The parts that are marked `writeOnly`. */
   readonly marked: readonly object[];
 }
@@ -73,6 +81,7 @@ export function findFeatures(schema: StandardSchema): LibraryFeatures {
   return {
     hasCodec: parts.some(({ def }) => def?.reverseTransform !== undefined),
     hasOneWayTransform: parts.some(({ def }) => def?.type === "transform"),
+    isPlain: isReadable && parts.every(({ def }) => PLAIN_TYPES.includes(def?.type ?? "")),
     marked: parts.filter(isMarked),
   };
 }

@@ -337,7 +337,7 @@ ifAllowed.test("Each item of a tuple is reduced by its own schema, also at the e
 
   const Single = toStandardJsonSchema(v.tuple([v.object({ name: v.string() })]));
   assertEquals(await send(Single, [{ ...ada, ...HASH }]), [ada]);
-  assertEquals(await send(Single, [ada, HASH]), 500);
+  assertEquals(await send(Single, [ada, HASH]), [ada]);
 });
 
 ifAllowed.test("ArkType's index signature checks keys that are dates, URLs or JSON", async () => {
