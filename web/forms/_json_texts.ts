@@ -7,6 +7,9 @@ import { partInputs } from "./long_integers.ts";
 /** A recursive schema has no end of parts. */
 const MAX_SEARCHED_INPUTS = 2_000;
 
+/** A recursive union that makes new schemas multiplies its alternatives at each level. */
+const MAX_ALTERNATIVES = 256;
+
 /** The inputs that may take a text as it is. */
 const TEXTS = ["any", "text", "formatted", "decimal", "instant", "base64", "checkbox"];
 
@@ -18,7 +21,8 @@ function isWrittenAsText({ type }: Input): boolean {
 export function mayTakeDateOrBigInt(inputs: readonly Input[]): boolean {
   const found = new Set(inputs);
   for (const input of found) {
-    if (isWrittenAsText(input) || found.size > MAX_SEARCHED_INPUTS) return true;
+    if (isWrittenAsText(input)) return true;
+    if (found.size > MAX_SEARCHED_INPUTS) continue;
     if (input.type !== "object" && input.type !== "array") continue;
 
     const shapes = input.type === "object" ? input.members.values() : input.items;
@@ -45,7 +49,7 @@ export function withDatesAndBigInts(body: unknown, inputs: readonly Input[]): un
     const [holder, key, taken] = place;
     const member = holder[key];
     if (typeof member === "string") setMember(holder, key, readDateOrBigInt(taken, member));
-    if (typeof member !== "object" || member === null) continue;
+    if (typeof member !== "object" || member === null || taken.length > MAX_ALTERNATIVES) continue;
     if (!taken.some(({ type }) => type === "object" || type === "array")) continue;
 
     // The handler may read the request's JSON too, so that stays as it came.

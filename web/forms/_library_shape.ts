@@ -2,6 +2,7 @@
  * Finds the shape of a schema of zod, Valibot or ArkType. `SchemaTree` knows their containers and
  * wrappers; this file adds the scalars, and the wrappers that admit `null` or `undefined`.
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import type { SchemaTree } from "./libraries/schema_tree.ts";
 import {
@@ -12,6 +13,7 @@ import {
   lazyShape,
   literal,
   type ScalarType,
+  type Shape,
   takesEmptyText,
 } from "./_shape.ts";
 
@@ -233,6 +235,10 @@ export function libraryInputs(
   tree: SchemaTree,
   vendor: string,
 ): (schema: StandardSchema) => readonly Input[] {
+  // A part has one shape, so that a recursive schema has a finite number of them.
+  const plainShapes = new Map<StandardSchema, Shape>();
+  const transformedShapes = new Map<StandardSchema, Shape>();
+
   /** Whether a string goes straight into a schema for strings that refuses an empty one. */
   function isPipedIntoFormat(
     { input, stages: [next] }: Extract<ReturnType<SchemaTree["partsOf"]>, { kind: "transform" }>,
@@ -253,7 +259,9 @@ export function libraryInputs(
     isTransformed: boolean,
   ): readonly Input[] {
     const parts = tree.partsOf(schema);
-    const shapeOf = (part: StandardSchema) => lazyShape(() => inputsOf(part, [], isTransformed));
+    const shapes = isTransformed ? transformedShapes : plainShapes;
+    const shapeOf = (part: StandardSchema) =>
+      getOrInsert(shapes, part, () => lazyShape(() => inputsOf(part, [], isTransformed)));
     const isReplaced = isTransformed || parts.kind === "transform" || parts.kind === "fallback";
     const descend = (inner: StandardSchema) => inputsOf(inner, [...outer, schema], isReplaced);
     switch (parts.kind) {
