@@ -2,6 +2,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
+import { HttpError } from "../http_error.ts";
 import { createElement as h } from "../jsx/mod.ts";
 import { validate, ValidationError } from "../validation/validate.ts";
 import { TemplateSet } from "../template/mod.ts";
@@ -71,7 +72,7 @@ Deno.test("`onInvalid` runs for the handler's verdict on the form, and for no ot
   );
   assertEquals(await refuse(body, failing(new Error("down"))), { status: 500, form: undefined });
 
-  const query = () => Promise.reject(new Error("is wrong"));
+  const query = () => Promise.reject(new HttpError(400, "is wrong"));
   assertEquals(await refuse(body, { query }), { status: 400, form: undefined });
   assertThrows(() => validate({ json: Order, onInvalid() {} }, () => {}), TypeError, "needs");
 });
