@@ -189,6 +189,8 @@ interface Attempt {
   isRepeatedMove: boolean;
   /** Whether any try may have reached the method. */
   mayHaveRun: boolean;
+  /** The latest error with which a connected server answered. */
+  refusal?: RpcError;
 }
 
 /** Calls between two looks at how long they take. */
@@ -565,6 +567,10 @@ export class BalancedClient implements AsyncDisposable {
 
   /** Makes the error of the last try speak for the whole call. */
   #finalError(attempt: Attempt, error: unknown): unknown {
+    // A server's reason says more than a later failure to connect.
+    if (error instanceof RpcError && error.notStarted && error.code === "unavailable") {
+      error = attempt.refusal ?? error;
+    }
     if (!(error instanceof RpcError && error.notStarted)) return error;
     if (attempt.mayHaveRun) {
       const message = `${error.message}; an earlier try may have run`;
@@ -610,6 +616,9 @@ export class BalancedClient implements AsyncDisposable {
     } catch (error) {
       const wasSent = member.connected !== undefined;
       if (wasSent && !(error instanceof RpcError && error.notStarted)) attempt.mayHaveRun = true;
+      if (wasSent && error instanceof RpcError && (error.notStarted || methodErrors.has(error))) {
+        attempt.refusal = error;
+      }
       if (!signal.aborted) this.#streaks.failed(url, name, systemClock.monotonic());
 
       const isTimeout = signal.aborted

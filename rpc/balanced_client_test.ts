@@ -26,7 +26,7 @@ class Place {
     const { signal } = callContext();
     signal.addEventListener("abort", () => this.canceled++);
     for (let waited = 0; waited < this.delayMs && !signal.aborted; waited += 5) await sleep(5);
-    if (this.fail) throw new Error(`${this.label} is broken`);
+    if (this.fail) throw Object.assign(new Error(`${this.label} is broken`), { expose: true });
     return this.label;
   }
 }

@@ -30,7 +30,7 @@ const services = {
     },
     sum: ({ a, b }: { a: number; b: number }) => ({ sum: a + b }),
     fail: () => {
-      throw new RangeError("too far\u001b[31m");
+      throw Object.assign(new RangeError("too far\u001b[31m"), { expose: true });
     },
   },
 };

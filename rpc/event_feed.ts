@@ -5,6 +5,7 @@ import { Waiters } from "../_internal/sync/waiters.ts";
 import { copyArguments, withInstances } from "./codecs/copy_arguments.ts";
 import { measureValue } from "./codecs/measure_value.ts";
 import { fixedItems, startIds } from "./connection/call_frame.ts";
+import { markStart } from "./connection/start_position.ts";
 import { runningCall } from "./context.ts";
 import { RpcError } from "./rpc_error.ts";
 import { shutdownSignal } from "./shutdown_signal.ts";
@@ -207,7 +208,7 @@ export class EventFeed<Data> {
 
     // `subscribe()` resumes from here if it is interrupted before the first event.
     const events = this.#follow(this.#lastId, signal);
-    startIds.set(events, this.#lastId);
+    markStart(events, this.#lastId);
     return events;
   }
 
@@ -318,7 +319,7 @@ function inEpoch<Data>(
   events: AsyncIterable<FeedEvent<Data>>,
 ): AsyncGenerator<FeedEvent<Data, string>, void, undefined> {
   const stream = withEpochIds(epoch, events);
-  if (startIds.has(events)) startIds.set(stream, `${epoch}:${startIds.get(events)}`);
+  if (startIds.has(events)) markStart(stream, `${epoch}:${startIds.get(events)}`);
   return stream;
 }
 

@@ -66,7 +66,7 @@ export interface RpcIssue {
  * await using server = new RpcServer({ services: { Arith } });
  * await using client = await RpcClient.connect(server);
  *
- * await assertRejects(() => client.call("Arith.root"), RemoteError, "negative");
+ * await assertRejects(() => client.call("Arith.root"), RemoteError, "The call failed");
  * await assertRejects(() => client.call("Arith.cube"), RpcError);
  * ```
  *
@@ -112,8 +112,8 @@ export class RpcError extends CodedError {
 }
 
 /**
- * An error that a method threw on the server: the name of its class, its message and its `code`. The stack stays on
- * the server, and so do the causes, unless its `errorFields` name `cause`.
+ * An error that a method threw on the server: the name of its class, its `code`, and its message if it has
+ * `expose: true`. The stack stays on the server, and so do the causes, unless its `errorFields` name `cause`.
  *
  * @see {@linkcode RpcError} for an example.
  *

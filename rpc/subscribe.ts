@@ -78,9 +78,9 @@ export async function* subscribe<Id, Item extends { readonly id: Id }>(
     const call = open(lastId);
     const cancel = () => call.cancel(signal!.reason);
     signal?.addEventListener("abort", cancel);
+    let items: AsyncIterable<Item> | undefined;
     try {
-      const items = await call;
-      lastId ??= startIds.get(items) as Id | undefined;
+      items = await call;
       for await (const item of items) {
         signal?.throwIfAborted();
         // Without an id, a resumed stream would repeat or miss items.
@@ -93,6 +93,7 @@ export async function* subscribe<Id, Item extends { readonly id: Id }>(
     } catch (error) {
       signal?.throwIfAborted();
       if (!isInterruption(error) || failures >= retries) throw error;
+      if (items !== undefined) lastId ??= startIds.get(items) as Id | undefined;
       callSafely(() => onRetry?.(error));
     } finally {
       signal?.removeEventListener("abort", cancel);

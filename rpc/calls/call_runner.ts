@@ -6,16 +6,21 @@ import {
   captureContext,
 } from "../../_internal/async_context.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
-import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
-import { hasPrivateText } from "../../_internal/private_text.ts";
 import type { Clock } from "../../_internal/time.ts";
 import { readTraceContext } from "../../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../../_internal/trace/tracer.ts";
 import { forOthers } from "../../_internal/net/request_stand_in.ts";
 import type { Deadline, DeadlineKeeper } from "./deadlines.ts";
 import { describeError, describeThrown, type ErrorData } from "./errors.ts";
+import { isPublicError } from "./is_public_error.ts";
 import type { Latencies } from "./latencies.ts";
-import { type ArgumentsSchema, issuesOf, type Method } from "./methods.ts";
+import {
+  type ArgumentsSchema,
+  hasIssues,
+  issuesOf,
+  type Method,
+  SchemaFailure,
+} from "./methods.ts";
 import type { StreamEnd, StreamReceiver, StreamSender } from "../connection/streams.ts";
 import { callAttributes } from "./trace.ts";
 import type { CodecMessage, RpcCodec } from "../codec.ts";
@@ -85,10 +90,6 @@ export class ServerCall implements RpcContext, Deadline {
   traced: PromiseWithResolvers<void> | undefined;
   /** The class of the object whose method is called, if that is not a service. */
   className: string | undefined;
-  /** The method's own error, where interceptors may throw others. */
-  methodError: unknown;
-  /** The failure of a schema or an interceptor that is not for the client. */
-  hiddenError: unknown;
   /** The async context that the interceptors gave the method, for the code of its result. */
   asyncContext: AsyncContext | undefined;
   /** The controller of `shutdownSignal()`, once the method has asked for that. */
@@ -153,18 +154,6 @@ export class ServerCall implements RpcContext, Deadline {
       if (typeof result === "object") this.asyncContext = captureContext();
       return result;
     });
-  }
-
-  /** Runs the method for an interceptor, and notes its error. */
-  invokeIntercepted(bound: BoundMethod): unknown {
-    try {
-      const result = this.invoke(bound);
-      if (result instanceof Promise) result.catch((error) => this.methodError = error);
-      return result;
-    } catch (error) {
-      this.methodError = error;
-      throw error;
-    }
   }
 
   /** Calls back when the stream that the method returned has ended. */
@@ -264,7 +253,7 @@ export abstract class CallRunner {
       const run = () => this.#checkAndRun(call, bound);
       result = intercept === undefined ? run() : inCall(call, () => intercept(call, run));
     } catch (error) {
-      this.#failInvoked(call, error);
+      this.fail(call, error);
       return;
     }
     if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") {
@@ -279,7 +268,7 @@ export abstract class CallRunner {
       this.finish(call, value);
     }, (error) => {
       this.unsettled--;
-      this.#failInvoked(call, error);
+      this.fail(call, error);
     });
   }
 
@@ -287,31 +276,14 @@ export abstract class CallRunner {
   #checkAndRun(call: ServerCall, bound: BoundMethod): unknown {
     const { schema } = bound;
     // An interceptor that tries again must not have the arguments transformed twice.
-    if (schema === undefined || call.args === call.checkedArgs) return this.#run(call, bound);
+    if (schema === undefined || call.args === call.checkedArgs) return call.invoke(bound);
 
     const runWith = (args: unknown[]) => {
       call.args = call.checkedArgs = args;
-      return this.#run(call, bound);
+      return call.invoke(bound);
     };
-    const checked = inCall(call, () => checkArguments(schema, call));
+    const checked = inCall(call, () => checkArguments(this.host, schema, call));
     return Array.isArray(checked) ? runWith(checked) : checked.then(runWith);
-  }
-
-  #run(call: ServerCall, bound: BoundMethod): unknown {
-    return this.host.intercept === undefined ? call.invoke(bound) : call.invokeIntercepted(bound);
-  }
-
-  /** Fails a call with what its schema, an interceptor or its method threw. */
-  #failInvoked(call: ServerCall, error: unknown): void {
-    const isMethods = this.host.intercept === undefined ? call.started : error === call.methodError;
-    if (!isMethods && !call.ended && !(error instanceof RpcError) && isInternalFailure(error)) {
-      call.hiddenError = error;
-      this.host.logError("A schema or an interceptor failed", {
-        remoteAddr: this.remoteAddr,
-        error,
-      });
-    }
-    this.fail(call, error);
   }
 
   /** Notes a call that has to wait, and starts the clock of its deadline. */
@@ -349,26 +321,26 @@ export abstract class CallRunner {
 
   /** Logs what a method threw, and describes what a call threw as its client may see it; never throws. */
   describeFailure(call: ServerCall, thrown: unknown): ErrorData {
-    if (call.started && thrown !== call.hiddenError) {
-      const { service, method, remoteAddr } = call;
-      this.host.logError(`${service}.${method} failed`, { remoteAddr, error: thrown });
-    }
+    const place = `${call.service}.${call.method}`;
+    const details = { remoteAddr: call.remoteAddr, error: thrown };
+    if (call.started) this.host.logError(`${place} failed`, details);
 
     const { mapError, errorFields } = this.host;
     try {
+      if (!call.started && !isPublicError(thrown)) {
+        this.host.logError("A schema or an interceptor failed", details);
+      }
       const mapped = mapError === undefined ? thrown : mapError(thrown, call);
       const error = startedError(call, mapped);
       // A rejection that nobody handles would end the process.
       if (error instanceof Promise) error.catch(() => {});
       if (error === undefined || error instanceof Promise) return UNDESCRIBED;
-      if (error === call.hiddenError) return UNDESCRIBED;
 
-      const isPrivate = mapped === thrown && hasPrivateText(error);
-      const data = describeThrown(error, isPrivate && errorFields === true ? [] : errorFields);
+      const data = describeThrown(error, errorFields);
       if (call.started && error instanceof RpcError && !error.notStarted) data.fromMethod = true;
-      if (isPrivate) {
+      if (mapped === thrown && !isPublicError(error)) {
         data.message = UNDESCRIBED.message;
-        this.host.reportHidden(`${call.service}.${call.method} failed`, thrown);
+        this.host.reportHidden(`${place} failed`, thrown);
       }
       return data;
     } catch {
@@ -435,31 +407,41 @@ export function checkMetadata(metadata: unknown): Readonly<Record<string, string
   return metadata as Record<string, string>;
 }
 
-function checkArguments(schema: ArgumentsSchema, call: ServerCall): unknown[] | Promise<unknown[]> {
+function checkArguments(
+  host: ServerHost,
+  schema: ArgumentsSchema,
+  call: ServerCall,
+): unknown[] | Promise<unknown[]> {
   let args: unknown;
   try {
     args = schema(call.args);
   } catch (cause) {
-    throw schemaError(call, cause);
+    throw schemaError(host, call, cause);
   }
   if (typeof (args as PromiseLike<unknown> | undefined)?.then !== "function") {
     return returnedArguments(call, args);
   }
   return Promise.resolve(args).then(
     (awaited) => returnedArguments(call, awaited),
-    (cause) => Promise.reject(schemaError(call, cause)),
+    (cause) => Promise.reject(schemaError(host, call, cause)),
   );
 }
 
-function schemaError({ service, method }: ServerCall, cause: unknown): Error {
-  if (isInternalFailure(cause)) {
-    return new Error(`The schema of ${service}.${method} failed`, { cause });
+/** Makes the error for what a schema threw. Any error of a function refuses the arguments. */
+function schemaError(host: ServerHost, call: ServerCall, cause: unknown): unknown {
+  if (cause instanceof SchemaFailure) return cause.cause;
+  if (cause instanceof RpcError && cause.code !== "invalid_argument") return cause;
+
+  const refusal = `${call.service}.${call.method} refuses its arguments`;
+  if (isPublicError(cause) || hasIssues(cause)) {
+    const options = { cause, notStarted: true, issues: issuesOf(cause) };
+    return new RpcError("invalid_argument", `${refusal}: ${(cause as Error).message}`, options);
   }
-  return new RpcError(
-    "invalid_argument",
-    `${service}.${method} refuses its arguments: ${(cause as Error | undefined)?.message}`,
-    { cause, notStarted: true, issues: issuesOf(cause) },
-  );
+
+  host.logError(refusal, { remoteAddr: call.remoteAddr, error: cause });
+  host.reportHidden(refusal, cause);
+  const options = { cause, notStarted: true, issues: issuesOf(undefined) };
+  return new RpcError("invalid_argument", refusal, options);
 }
 
 function returnedArguments(call: ServerCall, args: unknown): unknown[] {

@@ -27,6 +27,7 @@ export const methodErrors: WeakSet<RpcError> = new WeakSet();
 const MAX_CAUSES = 8;
 const MAX_TEXT = 10_000;
 const ERROR_TAGS = ["[object Error]", "[object DOMException]"];
+const NO_FIELDS = ["message", "stack", "cause"];
 const NO_MESSAGE = "A value that is not an Error";
 
 /**
@@ -81,11 +82,11 @@ function nameOf(error: Error): string {
     : String(error.name);
 }
 
-/** The named properties of an error, or all its own but the stack and the cause, without those that have no form in MessagePack. */
+/** The named properties of an error, or all its own but the message, the stack and the cause, without those that have no form in MessagePack. */
 export function fieldsOf(error: unknown, names: readonly string[] | true): Record<string, unknown> {
   if (names === true) {
     const own = isError(error) ? Object.keys(error) : [];
-    return fieldsOf(error, own.filter((name) => name !== "stack" && name !== "cause"));
+    return fieldsOf(error, own.filter((name) => !NO_FIELDS.includes(name)));
   }
   const fields: Record<string, unknown> = {};
   for (const name of names) {

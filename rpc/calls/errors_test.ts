@@ -2,9 +2,9 @@
 import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
 import { assertEquals, assertFalse } from "@std/assert";
-import { parse } from "../../parser/json/mod.ts";
+import { KindError } from "../../_internal/coded_error.ts";
 import { HttpError } from "../../web/internal.ts";
-import { RpcClient, RpcServer } from "../mod.ts";
+import { RpcClient, RpcError, RpcServer } from "../mod.ts";
 
 /** Returns the client's errors for a value that a method and a stream throw. */
 async function received(thrown, options = {}) {
@@ -43,8 +43,9 @@ Deno.test("an error carries no unlisted field, whatever was thrown", async () =>
   }
 });
 
-Deno.test("a thrown object keeps its message, its code and the listed fields", async () => {
-  for (const error of await received({ code: "denied", message: "No", status: 403, query: "x" })) {
+Deno.test("a public object keeps its message, its code and the listed fields", async () => {
+  const thrown = { code: "denied", message: "No", status: 403, query: "x", expose: true };
+  for (const error of await received(thrown)) {
     assertEquals([error.message, error.code, error.status, error.query], [
       "No",
       "denied",
@@ -56,7 +57,7 @@ Deno.test("a thrown object keeps its message, its code and the listed fields", a
 
 Deno.test("an error of another realm keeps its name, also as a cause", async () => {
   const thrown = runInNewContext(`new TypeError("No", { cause: new RangeError("Too far") })`);
-  thrown.token = "SECRET";
+  Object.assign(thrown, { token: "SECRET", expose: true });
 
   for (
     const { name, message, cause, token } of await received(thrown, { errorFields: ["cause"] })
@@ -65,70 +66,80 @@ Deno.test("an error of another realm keeps its name, also as a cause", async () 
   }
 });
 
-function thrownBy(run) {
-  try {
-    run();
-  } catch (error) {
-    return error;
-  }
-}
+const SECRET = "sk_live_123";
+const failure = (fields) => Object.assign(new Error(`Payment refused key ${SECRET}`), fields);
 
-Deno.test("the text of an error of the system, a driver or a bug stays on the server", async () => {
-  const errors = [
-    new Deno.errors.NotFound("No such file or directory (os error 2): readfile '/SECRET'"),
-    Object.assign(new Error("Cannot open"), { errno: -2, path: "/SECRET" }),
-    Object.assign(new Error("no such table: SECRET"), { code: "ERR_SQLITE_ERROR" }),
-    Object.assign(new Error('relation "SECRET" does not exist'), { name: "PostgresError" }),
-    new Error("Cannot reach postgres://app:SECRET@db"),
-    thrownBy(() => undefined.SECRET),
-    thrownBy(() => ({}).SECRET()),
-    thrownBy(() => SECRET),
-    thrownBy(() => JSON.parse("SECRET")),
-    thrownBy(() => parse('{"SECRET",}')),
-    thrownBy(() => new Headers({ authorization: "SECRET\nline" })),
-    thrownBy(() => BigInt("SECRET")),
-    thrownBy(() => new URL("SECRET")),
-    new TypeError("fetch failed: the certificate is for SECRET"),
-    new HttpError(500, "The password SECRET was refused"),
-    Object.assign(new Error("Command failed: git SECRET"), { code: 1, signal: null, stderr: "" }),
-    Object.assign(new Error("Cannot find module '/SECRET'"), { code: "ERR_MODULE_NOT_FOUND" }),
-    Object.assign(new Error("Command failed: ls SECRET"), { code: 2, killed: false, cmd: "ls" }),
-    thrownBy(() => structuredClone(() => "SECRET")),
+Deno.test("a message that is not public stays on the server, and the rest arrives", async () => {
+  const cases = [
+    { name: "an SDK's error", thrown: failure(), result: { name: "Error" } },
+    { name: "a text", thrown: SECRET, result: { name: "Error" } },
+    { name: "an object", thrown: { message: SECRET, code: 7 }, result: { code: 7 } },
+    { name: "a server's HttpError", thrown: new HttpError(500, SECRET), result: { status: 500 } },
+    { name: "a field", thrown: failure({ status: 402 }), result: { status: 402 } },
+    {
+      name: "a missing row",
+      thrown: new KindError("not_found", SECRET),
+      result: { name: "KindError", code: "not_found", kind: "not_found" },
+    },
+    {
+      name: "a checkpoint's folder that is taken",
+      thrown: Object.assign(new KindError("conflict", SECRET), { code: "KV_EXISTS" }),
+      result: { code: "KV_EXISTS", kind: "conflict" },
+    },
   ];
-  for (const thrown of errors) {
-    const logged = [];
-    const log = ({ error }) => error && logged.push(error);
-    for (const error of await received(thrown, { log, errorFields: true })) {
-      assertEquals(error.message, "The call failed");
-      assertFalse(inspect(error).includes("SECRET"), inspect(error));
+  for (const { name, thrown, result } of cases) {
+    for (const errorFields of [["status"], true]) {
+      const logged = [];
+      const log = ({ error }) => error && logged.push(error);
+      for (const error of await received(thrown, { log, errorFields })) {
+        assertEquals(error.message, "The call failed", name);
+        for (const key of Object.keys(result)) assertEquals(error[key], result[key], name);
+        assertFalse(inspect(error).includes(SECRET), name);
+      }
+      assertEquals(logged, [thrown, thrown], name);
     }
-    assertEquals(logged, [thrown, thrown]);
   }
 });
 
-Deno.test("an error that a method throws on purpose arrives, without its cause", async () => {
-  class ConnectionLimitError extends Error {}
-  const cause = new Error("Cannot reach postgres://app:SECRET@db");
+Deno.test("a public message arrives, without its cause", async () => {
+  class KafkaTopicTakenError extends Error {
+    expose = true;
+  }
   const errors = [
-    new Error("Sync failed", { cause }),
-    new TypeError("The name is not a string"),
-    new RangeError("negative"),
-    new Error("This bank connection is closed. Link your account again"),
-    new Error("Authentication failed for ada@example.com"),
-    new Error("Prefetch failed: no such feed"),
-    new Error("The database is locked for maintenance until 14:00"),
-    new TypeError("Invalid URL: use https"),
+    new RpcError("unavailable", "Sync failed: ECONNREFUSED", { cause: failure() }),
+    new KafkaTopicTakenError("That topic exists"),
+    Object.assign(new Error("No such command"), { cmd: "deploy", expose: true }),
     new HttpError(404, "No such order"),
-    new Deno.errors.NotFound("No such user"),
-    new ConnectionLimitError("Too many devices"),
-    Object.assign(new Error("The coupon has expired"), { code: "EXPIRED" }),
   ];
   for (const thrown of errors) {
-    for (const { message, code, cause } of await received(thrown)) {
-      assertEquals([message, code, cause], [thrown.message, thrown.code, undefined]);
+    for (const { message, cause } of await received(thrown)) {
+      assertEquals({ message, cause }, { message: thrown.message, cause: undefined });
     }
   }
 
-  const mapError = ({ message }) => new Error(message);
-  assertEquals((await received(cause, { mapError }))[0].message, cause.message);
+  const mapError = () => new Error("Declined");
+  assertEquals((await received(failure(), { mapError }))[0].message, "Declined");
+});
+
+Deno.test("what a schema or an interceptor throws follows the same rule", async () => {
+  const throwing = (fields) => () => Promise.reject(failure(fields));
+  const broken = { "~standard": { version: 1, vendor: "test", validate: throwing() } };
+  const cases = [
+    { name: "an interceptor", interceptors: [throwing()], code: undefined },
+    { name: "a function", schema: throwing(), code: "invalid_argument" },
+    { name: "a Standard Schema that fails", schema: broken, code: undefined },
+    { name: "public", schema: throwing({ expose: true }), code: "invalid_argument", isShown: true },
+  ];
+  for (const { name, interceptors, schema, code, isShown = false } of cases) {
+    const logged = [];
+    const log = ({ error }) => error && logged.push(error);
+    await using server = new RpcServer({ interceptors, log });
+    server.register("S", { run() {} }, { schemas: { run: schema } });
+    await using client = await RpcClient.connect(server);
+
+    const error = await client.call("S.run", [1]).catch((error) => error);
+    assertEquals(error.code, code, name);
+    assertEquals(inspect(error).includes(SECRET), isShown, name);
+    assertEquals(inspect(logged).includes(SECRET), !isShown, name);
+  }
 });

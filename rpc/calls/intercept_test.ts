@@ -4,9 +4,9 @@ import { RemoteError, RpcClient, RpcServer } from "../mod.ts";
 
 const S = {
   isBlocked: () => true,
-  save: () => Promise.reject(new Error("Not saved")),
+  save: () => Promise.reject(Object.assign(new Error("Not saved"), { expose: true })),
   check() {
-    throw new Error("Not valid");
+    throw Object.assign(new Error("Not valid"), { expose: true });
   },
 };
 const WITHOUT_RETURN = [

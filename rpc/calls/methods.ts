@@ -89,14 +89,24 @@ export function schemaOf({ schemas }: Offer, method: string): ArgumentsSchema | 
   return async (args) => await parse(schema as StandardSchema, args) as unknown[];
 }
 
+/** A Standard Schema has thrown its `cause`. That is a failure, since it returns its refusals. */
+export class SchemaFailure extends Error {}
+
 async function parse(schema: StandardSchema, value: unknown, argument?: number): Promise<unknown> {
-  const result = await checkSchema(schema, value);
+  let result;
+  try {
+    result = await checkSchema(schema, value);
+  } catch (cause) {
+    throw new SchemaFailure("The schema failed", { cause });
+  }
   if (result.issues === undefined) return result.value;
   throw refusalOf(result.issues, argument);
 }
 
 async function parseEach(schemas: readonly StandardSchema[], args: unknown[]): Promise<unknown[]> {
-  if (args.length > schemas.length) throw new Error(`it takes at most ${schemas.length}`);
+  if (args.length > schemas.length) {
+    throw new RpcError("invalid_argument", `it takes at most ${schemas.length}`);
+  }
   const parsed: unknown[] = [];
   for (const [at, schema] of schemas.entries()) {
     parsed.push(await parse(schema, args[at], at));
@@ -132,8 +142,15 @@ export function issuesOf(thrown: unknown): RpcIssue[] {
   if (known !== undefined) return known;
 
   const { issues, message = "invalid" } = Object(thrown);
-  const isList = Array.isArray(issues) && issues.length > 0 && issues.every(isSchemaIssue);
-  return listOf(isList ? issues : [{ message }], undefined);
+  return listOf(hasIssues(thrown) ? issues : [{ message }], undefined);
+}
+
+/** Whether an error lists what is wrong with a value, in the form of Standard Schema. */
+export function hasIssues(thrown: unknown): boolean {
+  if (listed.has(thrown as object)) return true;
+
+  const { issues } = Object(thrown);
+  return Array.isArray(issues) && issues.length > 0 && issues.every(isSchemaIssue);
 }
 
 function isSchemaIssue(issue: Partial<SchemaIssue> | undefined): boolean {

@@ -30,7 +30,7 @@ const Trace = {
     yield traceId();
   },
   fail() {
-    throw new Error("a bug");
+    throw Object.assign(new Error("a bug"), { expose: true });
   },
 };
 

@@ -62,7 +62,8 @@ export function isStream(value: unknown): value is AsyncIterable<unknown> | Iter
 
 /**
  * The id after which a stream begins, if its caller gave none. It follows the kind in the stream's
- * `RESULT` frame, in MessagePack, where a client that does not expect it reads no further.
+ * `RESULT` frame, in MessagePack, where a client that does not expect it reads no further. If it
+ * is found later, it is the content of a `PONG` with the call's id, which such a client ignores.
  */
 export const startIds: WeakMap<object, unknown> = /* @__PURE__ */ new WeakMap();
 

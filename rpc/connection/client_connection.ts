@@ -472,8 +472,11 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
         // Output that waits is a sign of life too, and a server that never reads gets no pile of these.
         if (this.channel.writer.length === 0) this.channel.send(Frame.PONG, id);
         return;
-      case Frame.PONG:
+      case Frame.PONG: {
+        const receiver = this.#pending.get(id)?.receiver;
+        if (receiver && reader.pos < reader.end) startIds.set(receiver, readMessagePack(reader));
         return;
+      }
       case Frame.GOAWAY:
         this.#taken = id;
         this.leaving = true;

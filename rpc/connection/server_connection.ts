@@ -13,6 +13,7 @@ import {
   startIds,
   VERSION,
 } from "./call_frame.ts";
+import { listenForStart } from "./start_position.ts";
 import {
   CallRunner,
   checkMetadata,
@@ -29,6 +30,7 @@ import {
 import { Frame, FrameChannel, type FrameHandler, type RpcStream } from "./channel.ts";
 import type { ErrorData } from "../calls/errors.ts";
 import { offerOf, schemaOf, targetOptions } from "../calls/methods.ts";
+import { expose, exposeCodecError } from "../calls/expose.ts";
 import {
   readError,
   sendError,
@@ -241,7 +243,8 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
       case Frame.END: {
         const receiver = this.calls.get(id)?.receivers?.get(reader.varint());
         const failed = reader.pos < reader.end;
-        receiver?.end(failed, failed ? readError(reader) : undefined);
+        // The caller may read its own error again.
+        receiver?.end(failed, failed ? expose(readError(reader)) : undefined);
         return;
       }
       case Frame.CREDIT:
@@ -468,7 +471,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
       }
     } catch (error) {
       channel.abort(start);
-      this.fail(call, error);
+      this.fail(call, exposeCodecError(error));
       return;
     }
     channel.end(start);
@@ -496,7 +499,16 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     if (startIds.has(source)) writeMessagePack(channel.writer, startIds.get(source));
     channel.end(start);
     call.sender = new StreamSender(this, call.id, 0, call.known.response, call);
-    void call.sender.send(source).then((failure) => {
+
+    let hasStart = startIds.has(source);
+    const sendStart = (id: unknown) => {
+      if (hasStart || call.ended || channel.closed) return;
+      hasStart = true;
+      const frame = channel.begin(Frame.PONG, call.id);
+      writeMessagePack(channel.writer, id);
+      channel.end(frame);
+    };
+    void call.sender.send(source, (pull) => listenForStart(sendStart, pull)).then((failure) => {
       if (call.ended) return;
       if (failure !== undefined) call.traced?.reject(failure.error);
       this.forget(call, failure !== undefined);

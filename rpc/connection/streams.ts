@@ -4,6 +4,7 @@ import { type AsyncContext, bindContext, captureContext } from "../../_internal/
 import type { ByteReader } from "../codecs/byte_reader.ts";
 import { Frame, type FrameChannel } from "./channel.ts";
 import { describeError, type ErrorData, restoreError } from "../calls/errors.ts";
+import { exposeCodecError } from "../calls/expose.ts";
 import { type CodecMessage, readValue, type RpcCodec, writeInput } from "../codec.ts";
 import { inCall, type RpcContext } from "../context.ts";
 import { readMessagePack, writeMessagePack } from "../message_pack.ts";
@@ -90,9 +91,10 @@ export class StreamSender {
     this.#message = message;
   }
 
-  /** Sends all items; resolves when that is done or not wanted any more, with the error if the source failed. */
+  /** Sends all items; resolves when that is done or not wanted any more, with the error if the source failed. `aroundFirst` runs the request for the first item. */
   async send(
     source: AsyncIterable<unknown> | Iterable<unknown>,
+    aroundFirst?: <Result>(pull: () => Result) => Result,
   ): Promise<{ error: unknown } | undefined> {
     const { channel } = this.#host;
     try {
@@ -100,13 +102,15 @@ export class StreamSender {
         Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]()
       );
       this.#iterator = iterator;
+      const pull = () => iterator.next();
       while (!this.#stopped) {
         if (this.#creditBytes <= 0) {
           await new Promise<void>((resolve) => this.#wake = resolve);
           continue;
         }
         // A generator's body runs in here.
-        const pending = this.#inSource(() => iterator.next());
+        const pending = this.#inSource(() => aroundFirst ? aroundFirst(pull) : pull());
+        aroundFirst = undefined;
         this.#pending = pending;
         const next = await pending;
         if (this.#stopped) return;
@@ -152,7 +156,7 @@ export class StreamSender {
       }
     } catch (error) {
       channel.abort(start);
-      throw error;
+      throw exposeCodecError(error);
     }
     // Both ends count the same bytes, or the window would close little by little.
     const size = channel.writer.length - contentAt;
@@ -236,7 +240,7 @@ export class StreamReceiver implements AsyncIterableIterator<unknown> {
     } catch (error) {
       // A class that this server lacks fails the call, and not the others on its connection.
       if (this.#message.kind !== "request") throw error;
-      return this.end(true, error);
+      return this.end(true, exposeCodecError(error));
     }
 
     const waiting = this.#waiting.shift();

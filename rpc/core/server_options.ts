@@ -51,10 +51,10 @@ export interface RpcServerOptions {
    * an interceptor threw. Unlike an interceptor, it also sees errors in the middle of a stream.
    * The message of a new error is sent as it is.
    *
-   * @default {an error of the system, a driver or a bug gets the message "The call failed"}
+   * @default {the message is "The call failed", except for an `RpcError` or an error with `expose: true`}
    */
   mapError?: (error: unknown, context: RpcContext) => unknown;
-  /** The properties of a thrown error that are sent beside its name, message and `code`, such as `status` or `cause`; `true` for all its own enumerable ones but `cause`. @default {none} */
+  /** The properties of a thrown error that are sent beside its name, `code` and `kind`, even if its message is not, such as `status` or `cause`; `true` for all its own enumerable ones but `cause`. @default {none} */
   errorFields?: readonly string[] | true;
   /**
    * Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}.

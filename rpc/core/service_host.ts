@@ -25,7 +25,10 @@ import { POLICY, type RpcServerOptions, SERVER_RULES } from "./server_options.ts
 function requirePassword(secrets: Secrets): RpcServerInterceptor {
   return ({ metadata }, next) => {
     if (secrets.authenticate(metadata.authorization) !== undefined) return next();
-    throw Object.assign(new Error("The password is missing or wrong"), { code: "unauthenticated" });
+    throw Object.assign(new Error("The password is missing or wrong"), {
+      code: "unauthenticated",
+      expose: true,
+    });
   };
 }
 

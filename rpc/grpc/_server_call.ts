@@ -4,7 +4,6 @@ import { bindContext, boundAbortController } from "../../_internal/async_context
 import { callSafely } from "../../_internal/call_safely.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { hasPrivateText } from "../../_internal/private_text.ts";
 import type { Clock, Timer } from "../../_internal/time.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext } from "../../_internal/trace/trace_context.ts";
@@ -22,7 +21,6 @@ import { CallEmitter } from "./_call_events.ts";
 import { ACCEPTED, type Compression, isKnown } from "./_compression.ts";
 import { parseTimeout } from "./_deadline.ts";
 import { fieldOf, frameMessage, MessageReader } from "./_framing.ts";
-import { type HandlerStyle, isNothing } from "./_handler_style.ts";
 import type { GrpcLimits } from "./limits.ts";
 import { Metadata, type MetadataInit } from "./metadata.ts";
 import type {
@@ -34,13 +32,14 @@ import type {
   ServerInterceptor,
 } from "./server_call.ts";
 import type { MethodDefinition } from "./service.ts";
-import { encodeDetails, GrpcError, status, toGrpcError } from "./status.ts";
+import { encodeDetails, GrpcError, isPublicStatus, status, toGrpcError } from "./status.ts";
 
 /** A method that a server offers. */
 export interface ServedMethod {
   readonly definition: MethodDefinition<unknown, unknown>;
   readonly handler: MethodHandler<unknown, unknown>;
-  readonly style: HandlerStyle;
+  /** Whether it came from `addService()`: it calls back, and its stream ends only at `call.end()`. */
+  readonly isGrpcJs: boolean;
   /** The method as its `.proto` file has it, where there is one. */
   readonly schema: MethodType | undefined;
   readonly latencies: Latencies;
@@ -72,6 +71,8 @@ const ACCEPT_ENCODING: HeaderField = ["grpc-accept-encoding", ACCEPTED];
 const HEAD: readonly HeaderField[] = [CONTENT_TYPE, ACCEPT_ENCODING];
 const SUCCESS: readonly HeaderField[] = [["grpc-status", "0"]];
 
+const CALLBACK_ADVICE = "A handler that calls back needs addService() instead of add()";
+
 const backlogs = new WeakMap<ServedConnection, Backlog>();
 
 export class ServerCallCore implements ServerCall<unknown, unknown> {
@@ -91,8 +92,6 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
   #abort: AbortController | undefined;
   #isHeadSent = false;
   #isEnded = false;
-  /** The handler's own error, where interceptors may throw others. */
-  #handlerError: unknown;
   #interruption: GrpcError | undefined;
   #ending: PromiseWithResolvers<void> | undefined;
   /** Rejects with the error that `destroy()` was given. */
@@ -356,15 +355,11 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
       this.#sendStatus(undefined);
     } catch (error) {
       const failure = toGrpcError(error);
-      const isUnexpected = !this.#isEnded && failure !== error && failure.code === status.UNKNOWN;
-      // Only a handler's own message is for the client.
-      const isInterceptors = this.#host.interceptors.length > 0 && error !== this.#handlerError;
-      const isPrivate = isUnexpected && hasPrivateText(error);
-      const isHidden = isPrivate || isUnexpected && isInterceptors;
-      this.#sendStatus(isHidden ? new GrpcError(status.UNKNOWN, "Unknown Error") : failure);
-      if (isUnexpected) this.#logError("a handler failed", { error });
-      if (isPrivate && this.#host.log === undefined) {
-        console.error(`${this.getPath()} failed:`, error);
+      if (this.#isEnded || isPublicStatus(error)) this.#sendStatus(failure);
+      else {
+        this.#sendStatus(new GrpcError(failure.code, "Unknown Error", failure.metadata));
+        this.#logError("a handler failed", { error });
+        if (this.#host.log === undefined) console.error(`${this.getPath()} failed:`, error);
       }
     }
     this.#events?.emit("finish");
@@ -391,11 +386,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
 
   async #intercept(index: number): Promise<void> {
     const interceptor = this.#host.interceptors[index];
-    if (interceptor === undefined) {
-      const handled = this.#handle();
-      handled.catch((error) => this.#handlerError = error);
-      return await handled;
-    }
+    if (interceptor === undefined) return await this.#handle();
 
     let running: Promise<void> | undefined;
     await interceptor(this, () => {
@@ -445,7 +436,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
   }
 
   async #handle(): Promise<void> {
-    const { definition, handler, style } = this.#method;
+    const { definition, handler, isGrpcJs } = this.#method;
     if (!definition.requestStream) {
       const bytes = await this.#next();
       if (bytes === null) throw new GrpcError(status.INTERNAL, "The request has no message");
@@ -458,7 +449,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
       return await Promise.race([this.#failure.promise, this.#handleStream()]);
     }
     while (this.#backlog?.isFull) await this.#backlog.wait(this.signal);
-    let response = style === "return" ? handler(this, ignore) : this.#callBack();
+    let response = isGrpcJs ? this.#callBack() : handler(this, this.#refuseCallback);
     // A response that is there is counted before the next call's handler makes its own.
     if (typeof (response as PromiseLike<unknown> | undefined)?.then === "function") {
       response = await response;
@@ -466,27 +457,33 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     }
     if (this.#isDestroyed) await this.#failure.promise;
     if (this.#isEnded) return;
-    if (response === undefined || response === null) {
-      throw new GrpcError(status.INTERNAL, "The handler gave no response");
+    if (isNothing(response) || response === null || response === this) {
+      const advice = isGrpcJs ? "" : `. ${CALLBACK_ADVICE}`;
+      throw new GrpcError(status.INTERNAL, `The handler gave no response${advice}`);
     }
     // Not awaited: the trailers follow at once.
     void this.write(response);
     if (this.#interruption !== undefined) throw this.#interruption;
   }
 
+  readonly #refuseCallback = (): void => {
+    this.destroy(new GrpcError(status.INTERNAL, CALLBACK_ADVICE));
+  };
+
   get #backlog(): Backlog | undefined {
     return backlogs.get(this.#connection);
   }
 
   async #handleStream(): Promise<void> {
-    const { handler, style } = this.#method;
+    const { handler, isGrpcJs } = this.#method;
     const result = handler(this, (error, _response, trailer) => {
+      if (!isGrpcJs) return this.#refuseCallback();
       if (error !== null && error !== undefined) this.destroy(error);
       this.end(trailer);
     });
     // `(call) => call.on(…)` returns the call, which is iterable.
     if (
-      style === "grpc-js" || isNothing(result) || (result === this && this.#events !== undefined)
+      isGrpcJs || isNothing(result) || (result === this && this.#events !== undefined)
     ) {
       if (result instanceof Promise) result.catch((error) => this.destroy(error));
     } else {
@@ -529,7 +526,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
   }
 
   #callBack(): Promise<unknown> {
-    const { handler, style } = this.#method;
+    const { handler } = this.#method;
     return new Promise((resolve, reject) => {
       this.#failure.promise.catch(reject);
       const returned = handler(this, (error, response, trailer) => {
@@ -538,9 +535,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
         else resolve(response);
       });
       // An async function may also throw before it calls back.
-      Promise.resolve(returned).then((response) => {
-        if (style === "either" && !isNothing(response) && response !== this) resolve(response);
-      }, reject);
+      Promise.resolve(returned).catch(reject);
     });
   }
 
@@ -585,6 +580,12 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
 }
 
 function ignore(): void {}
+
+/** Whether a handler has returned nothing of use: `(call) => setTimeout(…)` returns its timer by accident. */
+function isNothing(result: unknown): boolean {
+  return result === undefined ||
+    typeof (result as { hasRef?: unknown } | null)?.hasRef === "function";
+}
 
 function trailersOf(error: GrpcError | undefined, trailer: unknown): readonly HeaderField[] {
   if (error === undefined) {

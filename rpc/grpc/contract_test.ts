@@ -138,7 +138,9 @@ ifAllowed.test("GrpcServer keeps the digits of 64-bit integers in JSON", async (
 
 ifAllowed.test("GrpcServer sends a handler's message through interceptors", async () => {
   await using server = await new GrpcServer({ interceptors: [(_call, next) => next()] })
-    .add(Store, { get: () => Promise.reject(new Error("no such key")) })
+    .add(Store, {
+      get: () => Promise.reject(Object.assign(new Error("no such key"), { expose: true })),
+    })
     .start({ port: 0, log() {} });
   await using client = grpcClient(Store, server.url);
   await assertRejects(() => client.get({}), GrpcError, "no such key");

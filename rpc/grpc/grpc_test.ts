@@ -48,8 +48,9 @@ async function start(
   handlers: ServiceHandlers<typeof Items> = echo,
   options: GrpcServerOptions = {},
   clientOptions: GrpcClientOptions = {},
+  way: "add" | "addService" = "add",
 ) {
-  const server = await new GrpcServer(options).add(Items, handlers).start({ port: 0 });
+  const server = await new GrpcServer(options)[way](Items, handlers).start({ port: 0 });
   const client = grpcClient(Items, `localhost:${server.port}`, clientOptions);
   return {
     server,
@@ -100,21 +101,26 @@ ifAllowed.test("grpcClient() talks in turns over one stream", async () => {
 });
 
 ifAllowed.test("GrpcServer runs handlers written for grpc-js", async () => {
-  await using test = await start({
-    get(call, callback) {
-      const trailer = new Metadata({ "x-trailer": "1" });
-      if (call.request.text === "bad") {
-        callback({ code: status.NOT_FOUND, details: "no such item" });
-      } else callback(null, { text: call.request.text + "!" }, trailer);
+  await using test = await start(
+    {
+      get(call, callback) {
+        const trailer = new Metadata({ "x-trailer": "1" });
+        if (call.request.text === "bad") {
+          callback({ code: status.NOT_FOUND, details: "no such item" });
+        } else callback(null, { text: call.request.text + "!" }, trailer);
+      },
+      list(call) {
+        call.write({ text: "one" });
+        setTimeout(() => {
+          call.write({ text: "two" });
+          call.end();
+        }, 1);
+      },
     },
-    list(call) {
-      call.write({ text: "one" });
-      setTimeout(() => {
-        call.write({ text: "two" });
-        call.end();
-      }, 1);
-    },
-  });
+    {},
+    {},
+    "addService",
+  );
   let ended: StatusObject | undefined;
   const options: CallOptions = { onStatus: (found) => ended = found };
   assertEquals(await test.client.get({ text: "a" }, options), { text: "a!" });
@@ -128,7 +134,9 @@ ifAllowed.test("GrpcServer sends what handlers throw as the call's status", asyn
   const details = "100 % größer\n";
   await using test = await start({
     get(call: Call) {
-      if (call.request.text === "plain") throw new Error("plain error");
+      if (call.request.text === "plain") {
+        throw Object.assign(new Error("plain error"), { expose: true });
+      }
       const metadata = new Metadata({ "reason-bin": new Uint8Array([1, 255]) });
       throw new GrpcError(status.OUT_OF_RANGE, details, metadata);
     },

@@ -52,20 +52,43 @@ ifAllowed.test("Whatever a handler gives as its status, the call ends with one",
     [(call, _callback) => setTimeout(() => call.emit("error", { code: 7 })), 7],
   ];
   for (const [get, code, values = []] of cases) {
-    await using rpc = await start({ get });
+    await using rpc = await start({ get }, get.length === 2 ? "addService" : "add");
     const error = await assertRejects(() => rpc.client.get(ITEM), GrpcError);
     assertEquals([error.code, error.metadata.get("a")], [code, values], String(get));
   }
 });
 
-ifAllowed.test("A wrapped handler may call back or return", async () => {
-  const handlers: Handler[] = [
-    (call, callback) => setTimeout(() => callback(null, call.request)),
-    (call) => Promise.resolve(call.request),
-  ];
-  for (const handler of handlers) {
+ifAllowed.test("`add()` takes what a handler returns, and refuses one that calls back", async () => {
+  const callsBack: Handler = (call, callback) => callback(null, call.request);
+  assertThrows(() => new GrpcServer().add(Items, { get: callsBack }), TypeError, "addService()");
+
+  const later: Handler = (call, callback) => void setTimeout(() => callback(null, call.request));
+  for (const handler of [callsBack, later]) {
     await using rpc = await start({ get: (...args) => handler(...args) });
-    assertEquals(await rpc.client.get(ITEM), ITEM);
+    await assertRejects(() => rpc.client.get(ITEM), GrpcError, "addService()");
+    await using ported = await start({ get: (...args) => handler(...args) }, "addService");
+    assertEquals(await ported.client.get(ITEM), ITEM);
+  }
+
+  await using rpc = await start({ get: (...args) => args[0].request });
+  assertEquals(await rpc.client.get(ITEM), ITEM);
+});
+
+ifAllowed.test("Only a public message reaches the client, and the others are logged", async () => {
+  const failure = (fields = {}) => Object.assign(new Error("key sk_live_123"), fields);
+  const cases = [
+    { thrown: failure(), result: "2 UNKNOWN: Unknown Error" },
+    { thrown: failure({ code: 14 }), result: "14 UNAVAILABLE: Unknown Error" },
+    { thrown: failure({ cmd: "deploy", expose: true }), result: "2 UNKNOWN: key sk_live_123" },
+    { thrown: { code: 5, message: "No such room" }, result: "5 NOT_FOUND: No such room" },
+  ];
+  for (const { thrown, result } of cases) {
+    const logged: unknown[] = [];
+    await using server = await new GrpcServer().add(Items, { get: throwing(thrown) })
+      .start({ port: 0, log: (entry) => void ("error" in entry && logged.push(entry.error)) });
+    await using client = grpcClient(Items, server.url);
+    assertEquals((await assertRejects(() => client.get(ITEM), GrpcError)).message, result);
+    assertEquals(logged, result.endsWith("Unknown Error") ? [thrown] : []);
   }
 });
 
@@ -89,7 +112,8 @@ ifAllowed.test("A call has the events of grpc-js", async () => {
   await using rpc = await start({
     talk: (call) =>
       call.on("data", (item) => call.write(item)).on("end", () => call.emit("error", { code: 9 })),
-    collect: (call, _callback) => call.on("data", () => JSON.parse("{")),
+    collect: (call) =>
+      new Promise((_, reject) => call.on("error", reject).on("data", () => JSON.parse("{"))),
     list: (call) => call.once("cancelled", cancelled.resolve).write(ITEM),
   });
   const talk = rpc.client.talk([ITEM]);
@@ -147,7 +171,7 @@ ifAllowed.test("A handler can take requests with `read()`, at once or later", as
 });
 
 ifAllowed.test("Under `addService()` the code of a thrown error is not a status", async () => {
-  const error = Object.assign(new Error("Locked"), { code: 14 });
+  const error = Object.assign(new Error("Locked"), { code: 14, expose: true });
   await using rpc = await start({
     get: throwing(error),
     list: throwing(error),

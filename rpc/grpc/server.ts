@@ -35,7 +35,6 @@ import {
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { callHandler } from "../../web/request/internal.ts";
 import type { Compression } from "./_compression.ts";
-import { styleOf, withoutThrownCodes } from "./_handler_style.ts";
 import { COMPRESSION } from "./_options.ts";
 import { type CallHost, type ServedMethod, ServerCallCore } from "./_server_call.ts";
 import { formatOf, WebStream } from "./_web_stream.ts";
@@ -50,7 +49,7 @@ import {
   type Service,
   type ServiceDefinition,
 } from "./service.ts";
-import { GrpcError, status } from "./status.ts";
+import { GrpcError, isPublicStatus, status, toGrpcError } from "./status.ts";
 
 export type { Compression };
 
@@ -198,9 +197,9 @@ export class GrpcServer implements AsyncDisposable {
   }
 
   /**
-   * Adds a service. Methods without a handler respond `UNIMPLEMENTED`.
+   * Adds a service whose handlers return their responses. Methods without a handler respond `UNIMPLEMENTED`.
    *
-   * @throws {TypeError} If a handler is for no method of the service, or the service is there.
+   * @throws {TypeError} If a handler takes a callback or is for no method of the service, or the service is there.
    */
   add<S extends Service>(service: S, handlers: ServiceHandlers<S>): this {
     return this.#add(service, handlers, false);
@@ -211,7 +210,7 @@ export class GrpcServer implements AsyncDisposable {
    * return is ignored: a response is given to the callback, and a stream ends at `call.end()`. A thrown error
    * other than a `GrpcError` is `UNKNOWN`, whatever its `code`.
    *
-   * @throws {TypeError} As {@linkcode add} does.
+   * @throws {TypeError} If a handler is for no method of the service, or the service is there.
    */
   addService<S extends Service>(service: S, handlers: ServiceHandlers<S>): this {
     return this.#add(service, handlers, true);
@@ -234,11 +233,16 @@ export class GrpcServer implements AsyncDisposable {
       given.delete(localName);
       this.#declared.add(definition.path);
       if (handler === undefined) continue;
+      if (!isGrpcJs && handler.length >= 2) {
+        throw new TypeError(
+          `Cannot add ${definition.path}: its handler takes a callback. Return the response, or use addService()`,
+        );
+      }
       const schema = isSchema(service) ? service.method(name) : undefined;
       this.#methods.set(definition.path, {
         definition,
         handler: isGrpcJs ? withoutThrownCodes(handler.bind(handlers)) : handler.bind(handlers),
-        style: isGrpcJs ? "grpc-js" : styleOf(handler),
+        isGrpcJs,
         schema,
         latencies: new Latencies(),
       });
@@ -452,6 +456,22 @@ export class GrpcServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
+}
+
+/** Wraps a handler of grpc-js, where the `code` of a thrown error is not a status. A `GrpcError` keeps its own. */
+function withoutThrownCodes(
+  handler: MethodHandler<unknown, unknown>,
+): MethodHandler<unknown, unknown> {
+  return async (call, callback) => {
+    try {
+      const result = handler(call, callback);
+      if (result instanceof Promise) await result;
+    } catch (cause) {
+      if (cause instanceof GrpcError) throw cause;
+      const error = new Error(toGrpcError(cause).details, { cause });
+      throw Object.assign(error, { expose: isPublicStatus(cause) });
+    }
+  };
 }
 
 function requirePassword(secrets: Secrets): ServerInterceptor {

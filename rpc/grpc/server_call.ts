@@ -115,12 +115,13 @@ export type SendUnaryData<Response> = (
 /**
  * A method's implementation.
  *
- * - One response: it is returned, or given to `callback` by a function that has two parameters.
+ * - One response: it is returned. Only a handler of `addService()` gives it to `callback`.
  * - A stream: an async generator yields the responses; or a function calls `call.write()`, and the
  *   stream ends when its promise resolves, or, if it returns nothing, at `call.end()`.
  *
  * The error that it throws is the status: a `GrpcError`, or an object with a gRPC `code`. The `code` of
- * a `DOMException` or of a child process does not count.
+ * a `DOMException` or of a child process does not count. The client reads the message only of a
+ * `GrpcError`, an `RpcError`, a plain status object or an error with `expose: true`.
  */
 export type MethodHandler<Request, Response, Result = unknown> = (
   call: ServerCall<Request, Response>,

@@ -1,3 +1,4 @@
+import { isPublicError } from "../calls/is_public_error.ts";
 import { Metadata } from "./metadata.ts";
 
 /** The codes that a call ends with, named as in every gRPC library. */
@@ -120,9 +121,24 @@ export function toGrpcError(error: unknown): GrpcError {
   return new GrpcError(status.UNKNOWN, "Unknown Error", undefined, { cause: error });
 }
 
+/** Whether a client may read an error's message. A plain object with a gRPC code is a status, as in grpc-js. */
+export function isPublicStatus(error: unknown): boolean {
+  try {
+    if (error instanceof GrpcError || isPublicError(error)) return true;
+    return Object.getPrototypeOf(error) === Object.prototype && isStatusCode(Object(error).code);
+  } catch {
+    // A getter threw, or nothing was thrown but `undefined`.
+    return false;
+  }
+}
+
+function isStatusCode(code: unknown): boolean {
+  return typeof code === "number" && Number.isInteger(code) && code > 0 && code <= 16;
+}
+
 function statusOf(error: object): GrpcError {
   const { code, details, message, metadata } = error as Record<string, unknown>;
-  const isCode = typeof code === "number" && Number.isInteger(code) && code > 0 && code <= 16 &&
+  const isCode = isStatusCode(code) &&
     !(error instanceof DOMException) && !FOREIGN_MARKS.some((name) => name in error);
   const text = typeof details === "string" ? details : String(message ?? "Unknown Error");
   // The `Metadata` of grpc-js counts too; any other property of that name may be private.

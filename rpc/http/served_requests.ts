@@ -12,6 +12,7 @@ import {
   unreadable,
 } from "../calls/call_runner.ts";
 import { describeError, type ErrorData } from "../calls/errors.ts";
+import { exposeCodecError } from "../calls/expose.ts";
 import { encodeWith } from "../codecs/value_writer.ts";
 import type { RpcCodec } from "../codec.ts";
 import { decodeMessagePack, encodeMessagePack, writeMessagePack } from "../message_pack.ts";
@@ -167,7 +168,7 @@ class ServedRequest extends CallRunner {
           : reply(Reply.VALUE, 200, encode(this.#codec!, value, call.known.response)),
       );
     } catch (error) {
-      this.fail(call, error);
+      this.fail(call, exposeCodecError(error));
       return;
     }
     this.forget(call, false);

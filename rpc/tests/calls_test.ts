@@ -60,7 +60,10 @@ class Arith extends Base {
   }
   fail(): number {
     const cause = new TypeError("deep down");
-    throw Object.assign(new RangeError("out of range", { cause }), { code: "E_RANGE" });
+    throw Object.assign(new RangeError("out of range", { cause }), {
+      code: "E_RANGE",
+      expose: true,
+    });
   }
   echo<T>(value: T) {
     return value;
@@ -173,7 +176,7 @@ ifAllowed.test("RpcServer.register() takes a list of methods, plain objects and 
     multiply: (args: unknown[]) => {
       const [{ a, b }] = args as [{ a: unknown; b: unknown }];
       if (typeof a !== "number" || typeof b !== "number") {
-        throw new TypeError("two numbers, please");
+        throw Object.assign(new TypeError("two numbers, please"), { expose: true });
       }
       return [{ a, b: b + 1 }];
     },
@@ -387,7 +390,9 @@ ifAllowed.test("interceptors on both sides see, change and refuse calls", async 
     interceptors: [
       logCalls((entry) => log.push(entry)),
       (context, next) => {
-        if (context.metadata.token !== "secret") throw new Error("who are you?");
+        if (context.metadata.token !== "secret") {
+          throw Object.assign(new Error("who are you?"), { expose: true });
+        }
         return next();
       },
     ],

@@ -68,7 +68,10 @@ for (const [name, connect] of Object.entries(CLIENTS)) {
         listed.map((issue) => ({ argument: 1, ...issue })),
       ],
       [fail(Object.assign(new Error("as parse() throws"), { issues })), listed],
-      [fail(new Error("too short")), [{ path: "", message: "too short" }]],
+      [fail(Object.assign(new Error("too short"), { expose: true })), [{
+        path: "",
+        message: "too short",
+      }]],
       [
         schemaOf(() => ({ issues: Array(5_000).fill({ message: "no" }) })),
         Array(100).fill({ argument: 0, path: "", message: "no" }),

@@ -136,7 +136,7 @@ Deno.test("A login is checked before a schema", async () => {
   let checks = 0;
   const isFree = ([name]: unknown[]) => {
     checks++;
-    if (name === "ada") throw new Error("name is taken");
+    if (name === "ada") throw Object.assign(new Error("name is taken"), { expose: true });
     return [`${name}!`];
   };
   const login: RpcServerInterceptor = ({ metadata }, next) => {

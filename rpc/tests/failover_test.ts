@@ -199,3 +199,17 @@ Deno.test("a CodecError says whether its call was sent", async () => {
     assertEquals([late.name, late.notStarted], ["CodecError", undefined]);
   }
 });
+
+ifAllowed.test("A call that no server takes fails with the reason of the one that answered", async () => {
+  const save = () => Promise.reject(new NotHereError("There is no leader"));
+  const start = () => RpcServer.start({ port: 0, services: { S: { save } } });
+  await using survivor = await start();
+  const others = [await start(), await start()];
+  const urls = [survivor.url, ...others.map(({ url }) => url)];
+  for (const server of others) await server.close();
+
+  const policy = (candidates) => candidates[0];
+  await using client = await BalancedClient.connect(urls, { policy, retries: 2 });
+  const error = await assertRejects(() => client.call("S.save"), RpcError, "There is no leader");
+  assertEquals(error.notStarted, true);
+});

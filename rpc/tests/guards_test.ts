@@ -126,7 +126,9 @@ Deno.test("An error keeps all its own properties with `errorFields: true`", asyn
 Deno.test("A schema may be asynchronous", async () => {
   const double = async (args: unknown[]) => {
     const [value] = await Promise.resolve(args);
-    if (typeof value !== "string") throw new Error("a text, please");
+    if (typeof value !== "string") {
+      throw Object.assign(new Error("a text, please"), { expose: true });
+    }
     return [Number(value)];
   };
   await using server = new RpcServer();

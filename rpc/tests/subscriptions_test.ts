@@ -74,7 +74,7 @@ ifAllowed.test("subscribe() ends with its signal or its client, and frees the se
 Deno.test("subscribe() gives up after its retries, at a method's own error, and without ids", async () => {
   const S = {
     down: () => Promise.reject(new RpcError("unavailable", "Down")),
-    denied: () => Promise.reject(new Error("Please log in")),
+    denied: () => Promise.reject(Object.assign(new Error("Please log in"), { expose: true })),
     *plain() {
       yield "text";
     },

@@ -51,31 +51,23 @@ export const cases: Case[] = [
     },
     result: { code: "not_found", message: "No such user" },
   },
-  // tRPC sends every message, so it leaks the key too.
   showing(
     "Let another library's error escape from a procedure",
     new Error("Payment refused key sk_live_123"),
+    {
+      kind: "protective",
+      reason: 'The caller gets "The call failed", since the message would leak the key. ' +
+        "The server logs the error. Throw an `RpcError`, or set `expose: true`, to send a message.",
+      result: "The call failed",
+    },
   ),
   showing(
     "Throw a public error of your own class",
     new KafkaTopicTakenError("That topic exists"),
-    {
-      kind: "open",
-      reason:
-        "If the name of the class begins like that of a driver's error, such as `Kafka…`, the " +
-        'caller gets "The call failed", even with `expose: true`. Throw an `RpcError`.',
-      result: "The call failed",
-    },
   ),
   showing(
     "Throw a public error that has a property `cmd`",
     Object.assign(new Error("No such command"), { cmd: "deploy", expose: true }),
-    {
-      kind: "open",
-      reason: "It is taken for the error of a child process, so the caller gets " +
-        '"The call failed", even with `expose: true`. Rename the property.',
-      result: "The call failed",
-    },
   ),
   showing(
     "Let an error of the file system escape from a procedure",

@@ -197,13 +197,5 @@ export const cases: Case[] = [
         }
       ),
     result: ["first", "second"],
-    difference: {
-      kind: "open",
-      reason:
-        "A generator around `feed.after()` hides the feed's position, so the events that are " +
-        "published while the subscriber reconnects are lost. Begin the generator with an item " +
-        "of its own that has the current id.",
-      result: ["second"],
-    },
   },
 ];
