@@ -10,6 +10,14 @@ const NOT_HERE: readonly RaftErrorCode[] = [
   "removed",
 ];
 
+/** These are about the caller's request, so the caller may read their messages. */
+const PUBLIC: readonly RaftErrorCode[] = [
+  "invalid_argument",
+  "invalid_change",
+  "too_large",
+  "not_held",
+];
+
 /** Returns the error that tells an RPC client what to do about a `RaftError`, and any other as it is. */
 export function toRpcError(error: unknown): unknown {
   if (!(error instanceof RaftError)) return error;
@@ -20,6 +28,7 @@ export function toRpcError(error: unknown): unknown {
   if (code === "closed") return new NotHereError("The member has stopped", options);
   if (NOT_HERE.includes(code)) return new NotHereError(message, options);
   if (code === "compacted") return new RpcError("not_found", message, options);
+  if (PUBLIC.includes(code)) return Object.assign(error, { expose: true });
   if (code !== "outcome_unknown") return error;
   return new RpcError("unavailable", "The write may or may not take effect", options);
 }

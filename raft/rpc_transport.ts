@@ -162,6 +162,9 @@ export class RpcTransport implements Transport {
     };
     this.#server = new RpcServer({
       limits: { messageBytes: 2 * this.#limits.maxQueuedBytes, keepAliveMs: KEEP_ALIVE_MS },
+      // The other member logs why it was refused, and only a new error's message is sent.
+      mapError: (error) =>
+        error instanceof RaftError ? new RaftError(error.code, error.message) : error,
     });
   }
 

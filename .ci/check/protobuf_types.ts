@@ -24,7 +24,7 @@ new GrpcServer().add(Chat, {
     await call.write({ sentNs: 5 });
   },
 });
-new GrpcServer().add(Chat, { sendMessage: (_call, callback) => callback(null, {}) });
+new GrpcServer().addService(Chat, { sendMessage: (_call, callback) => callback(null, {}) });
 // @ts-expect-error: a number is not a message
 new GrpcServer().add(Chat, { sendMessage: () => 42 });
 

@@ -11,7 +11,7 @@ import { Engine, EngineServer } from "../../servers/postgres/mod.ts";
 import { DatabaseError, integer, open, table } from "../../orm/mod.ts";
 import { EtcdClient } from "../../servers/etcd/client.ts";
 import { EtcdServer } from "../../servers/etcd/server.ts";
-import { RpcClient, RpcServer } from "../../rpc/mod.ts";
+import { RpcClient, RpcError, RpcServer } from "../../rpc/mod.ts";
 import {
   App,
   consoleLog,
@@ -31,7 +31,7 @@ const bookings = table("bookings", { seat: integer().primaryKey(), cents: intege
 
 class Pricing {
   quote(seat: number): number {
-    if (seat > SEATS) throw new RangeError(`There is no price for seat ${seat}`);
+    if (seat > SEATS) throw new RpcError("not_found", `There is no price for seat ${seat}`);
     return seat <= FRONT_SEATS ? 4_500 : 2_500;
   }
 }

@@ -2,7 +2,7 @@ import { checkOptions, checkValue, either, integer } from "../../_internal/optio
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { codecOf } from "../../kv/internal.ts";
 import type { Codec, Encoded, Encoding } from "../../kv/mod.ts";
-import { runningCall, startIds } from "../../rpc/internal.ts";
+import { markStart, runningCall } from "../../rpc/internal.ts";
 import { shutdownSignal } from "../../rpc/mod.ts";
 import { OPERATION_RULES, POLICY } from "../_options.ts";
 import { inDoubt, RaftError } from "../errors.ts";
@@ -313,7 +313,7 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
       );
 
       // `subscribe()` resumes from here if it is interrupted before the first event.
-      startIds.set(events, `${epoch}:${start}`);
+      markStart(events, `${epoch}:${start}`);
       return events;
     } catch (error) {
       throw translate(error);

@@ -1,6 +1,7 @@
 /** Turns passwords into tokens, and tokens and certificates into user names. */
 import { randomBytes } from "node:crypto";
 import { Mutex } from "../../_internal/sync/mutex.ts";
+import { GrpcError, status } from "../../rpc/grpc/mod.ts";
 import { signJwt, verifyJwt } from "../../web/middleware/mod.ts";
 import { type Backend, type Context, INTERNAL } from "./_backend.ts";
 import { hashPassword, verifyPassword } from "./_bcrypt.ts";
@@ -85,7 +86,9 @@ export class Authenticator {
 
   #issueJwt(username: string): Promise<string> {
     const { algorithm, signingKey: key } = this.#options.jwt!;
-    if (key === undefined) throw new Error("auth: token signing attempted with verify-only key");
+    if (key === undefined) {
+      throw new GrpcError(status.UNKNOWN, "auth: token signing attempted with verify-only key");
+    }
     const exp = Math.ceil((this.#backend.clock.now() + this.#ttlMs) / 1000);
     const { revision } = this.#backend.state.auth;
     return signJwt({ username, revision, exp }, { algorithm, key });

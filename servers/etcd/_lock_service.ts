@@ -120,7 +120,7 @@ export function electionService(backend: Backend): ServiceMethods {
   const { hub } = backend;
   /** Changes a leader's key, if it is still that of the same leadership. */
   const whileLeading = (leader: AnyMessage, step: AnyMessage, context: Context) => {
-    if (!leader?.key.length) throw new Error('"leader" field must be provided');
+    if (!leader?.key.length) throw new GrpcError(status.UNKNOWN, '"leader" field must be provided');
     return backend.propose("txn", {
       compare: [{ key: leader.key, target: "CREATE", result: "EQUAL", createRevision: leader.rev }],
       success: [step],
@@ -136,13 +136,13 @@ export function electionService(backend: Backend): ServiceMethods {
       async proclaim({ leader, value }, context) {
         const step = { requestPut: { key: leader?.key, value, lease: leader?.lease } };
         const { header, succeeded } = await whileLeading(leader, step, context);
-        if (!succeeded) throw new Error("election: not leader");
+        if (!succeeded) throw new GrpcError(status.UNKNOWN, "election: not leader");
         return { header };
       },
       async leader({ name }, context) {
         await backend.synchronize(context);
         const kv = queue.first(name, context);
-        if (kv === undefined) throw new Error("election: no leader");
+        if (kv === undefined) throw new GrpcError(status.UNKNOWN, "election: no leader");
         return { header: backend.header(), kv };
       },
       async resign({ leader }, context) {

@@ -14,7 +14,7 @@ const Shop = {
   who: () => user.get(),
   read: async (file) => [file.name, await file.text()],
   fail() {
-    throw Object.assign(new RangeError("no tea"), { code: "stock" });
+    throw Object.assign(new RangeError("no tea"), { code: "stock", expose: true });
   },
 };
 
