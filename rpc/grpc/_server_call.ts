@@ -21,6 +21,7 @@ import { CallEmitter } from "./_call_events.ts";
 import { ACCEPTED, type Compression, isKnown } from "./_compression.ts";
 import { parseTimeout } from "./_deadline.ts";
 import { fieldOf, frameMessage, MessageReader } from "./_framing.ts";
+import { isPublicStatus } from "./_is_public_status.ts";
 import type { GrpcLimits } from "./limits.ts";
 import { Metadata, type MetadataInit } from "./metadata.ts";
 import type {
@@ -32,7 +33,7 @@ import type {
   ServerInterceptor,
 } from "./server_call.ts";
 import type { MethodDefinition } from "./service.ts";
-import { encodeDetails, GrpcError, isPublicStatus, status, toGrpcError } from "./status.ts";
+import { encodeDetails, GrpcError, status, toGrpcError } from "./status.ts";
 
 /** A method that a server offers. */
 export interface ServedMethod {

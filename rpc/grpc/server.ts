@@ -35,6 +35,7 @@ import {
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { callHandler } from "../../web/request/internal.ts";
 import type { Compression } from "./_compression.ts";
+import { isPublicStatus } from "./_is_public_status.ts";
 import { COMPRESSION } from "./_options.ts";
 import { type CallHost, type ServedMethod, ServerCallCore } from "./_server_call.ts";
 import { formatOf, WebStream } from "./_web_stream.ts";
@@ -49,7 +50,7 @@ import {
   type Service,
   type ServiceDefinition,
 } from "./service.ts";
-import { GrpcError, isPublicStatus, status, toGrpcError } from "./status.ts";
+import { GrpcError, status, toGrpcError } from "./status.ts";
 
 export type { Compression };
 

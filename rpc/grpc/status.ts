@@ -1,4 +1,3 @@
-import { isPublicError } from "../calls/is_public_error.ts";
 import { Metadata } from "./metadata.ts";
 
 /** The codes that a call ends with, named as in every gRPC library. */
@@ -121,18 +120,8 @@ export function toGrpcError(error: unknown): GrpcError {
   return new GrpcError(status.UNKNOWN, "Unknown Error", undefined, { cause: error });
 }
 
-/** Whether a client may read an error's message. A plain object with a gRPC code is a status, as in grpc-js. */
-export function isPublicStatus(error: unknown): boolean {
-  try {
-    if (error instanceof GrpcError || isPublicError(error)) return true;
-    return Object.getPrototypeOf(error) === Object.prototype && isStatusCode(Object(error).code);
-  } catch {
-    // A getter threw, or nothing was thrown but `undefined`.
-    return false;
-  }
-}
-
-function isStatusCode(code: unknown): boolean {
+/** Whether a value is the code of a failed call. */
+export function isStatusCode(code: unknown): boolean {
   return typeof code === "number" && Number.isInteger(code) && code > 0 && code <= 16;
 }
 

@@ -35,7 +35,7 @@ const Shop = {
   cart: () => new Cart(),
   hang: () => new Promise(() => {}),
   fail() {
-    throw new RangeError("Sold out");
+    throw Object.assign(new RangeError("Sold out"), { expose: true });
   },
   async *double(numbers: AsyncIterable<number>) {
     for await (const number of numbers) yield number * 2;
