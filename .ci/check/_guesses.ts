@@ -9,7 +9,7 @@ import EXCEPTIONS from "./guesses.json" with { type: "json" };
 const SOURCE_ADVICE = "do not read a function's source: let the program declare what it means";
 const WORDING_ADVICE = "do not decide by an error's wording: use its class or its code";
 
-const FUNCTION = String.raw`(?:fn|handler|callback|listener|middleware|use\.given)`;
+const FUNCTION = "(?:fn|handler|callback|listener|middleware)";
 const ERROR = "(?:error|cause|failure|reply|thrown)";
 const ERROR_TEXT = String
   .raw`(?:(?:messageOf|String)\(${ERROR}\)|${ERROR}(?: as Error\))?\??\.message)`;

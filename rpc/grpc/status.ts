@@ -120,9 +120,14 @@ export function toGrpcError(error: unknown): GrpcError {
   return new GrpcError(status.UNKNOWN, "Unknown Error", undefined, { cause: error });
 }
 
+/** Whether a value is the code of a failed call. */
+export function isStatusCode(code: unknown): boolean {
+  return typeof code === "number" && Number.isInteger(code) && code > 0 && code <= 16;
+}
+
 function statusOf(error: object): GrpcError {
   const { code, details, message, metadata } = error as Record<string, unknown>;
-  const isCode = typeof code === "number" && Number.isInteger(code) && code > 0 && code <= 16 &&
+  const isCode = isStatusCode(code) &&
     !(error instanceof DOMException) && !FOREIGN_MARKS.some((name) => name in error);
   const text = typeof details === "string" ? details : String(message ?? "Unknown Error");
   // The `Metadata` of grpc-js counts too; any other property of that name may be private.
