@@ -29,11 +29,31 @@ export const ENTRY_RULES: OptionRules<LoadOptions> = {
   waitUntil: "function",
 };
 
+/** The options of `getOrLoad()`. */
+export const LOAD_RULES: OptionRules<LoadOptions> = {
+  ...ENTRY_RULES,
+  ttlMs: {
+    expected: "a number of at least 0, or a function that returns one",
+    test: (ttlMs: unknown): boolean =>
+      typeof ttlMs === "function" || (typeof ttlMs === "number" && ttlMs >= 0),
+  },
+};
+
+/** Checks the lifetime that was computed from a loaded value. One that has already passed is 0. */
+export function checkLoadedTtl(ttlMs: number): number {
+  if (typeof ttlMs === "number" && !Number.isNaN(ttlMs)) return Math.max(0, ttlMs);
+  throw new RangeError(`Cannot cache the value: the function ttlMs must return a number: ${ttlMs}`);
+}
+
 /** Checks the options of one entry. Plainly valid ones skip the general check, which would add a fifth to `set()`. */
-export function checkEntryOptions(owner: string, options: LoadOptions): LoadOptions {
+export function checkEntryOptions<Options extends object>(
+  owner: string,
+  options: Options,
+  rules = ENTRY_RULES,
+): Options {
   return isPlainlyValid(options)
     ? options
-    : checkOptions(owner, options, ENTRY_RULES, CACHE_POLICY);
+    : checkOptions(owner, options as LoadOptions, rules, CACHE_POLICY) as Options;
 }
 
 function isPlainlyValid(options: LoadOptions): boolean {

@@ -110,7 +110,7 @@ export class BoundedCache<K, V> implements Cache<K, V> {
     this.engine.clear();
   }
 
-  getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions): Promise<V> {
+  getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions<V>): Promise<V> {
     return this.engine.getOrLoad(key, loader, options);
   }
 

@@ -76,14 +76,15 @@ export interface CacheOptions<K, V> {
   staleWhileRevalidateMs?: number;
   /**
    * How long after its expiry an entry may still be returned by `getOrLoad()` when loading it
-   * failed, in milliseconds (RFC 5861, section 4).
+   * failed or timed out, in milliseconds (RFC 5861, section 4). Later calls then get it at once, and
+   * load in the background.
    *
    * @default {0}
    */
   staleIfErrorMs?: number;
   /**
    * How long before its expiry an entry that `getOrLoad()` finds is reloaded in the
-   * background, in milliseconds.
+   * background, in milliseconds. An entry that lives no longer than this is reloaded after half its life.
    *
    * @default {0}
    */
@@ -126,9 +127,16 @@ export interface SetOptions {
  *
  * @category Caches
  */
-export interface LoadOptions extends SetOptions {
+export interface LoadOptions<V = unknown> extends Omit<SetOptions, "ttlMs"> {
   /**
-   * Ends this caller's wait. The load goes on as long as another caller waits for it.
+   * How long the entry is fresh, in milliseconds, or a function that computes that from the loaded value.
+   *
+   * @default {the cache's `ttlMs`}
+   */
+  ttlMs?: number | ((value: V) => number);
+  /**
+   * Ends this caller's wait. The load goes on as long as another caller waits for it. After a timeout,
+   * as of `AbortSignal.timeout()`, the caller gets a value that `staleIfErrorMs` covers.
    *
    * @default {none}
    */
@@ -199,7 +207,7 @@ export interface Cache<K, V> extends Iterable<[key: K, value: V]>, Disposable {
    * or clock, so `sweepIntervalMs` has no effect there, and TTLs start when a request first uses
    * the cache.
    */
-  getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions): Promise<V>;
+  getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions<V>): Promise<V>;
   /**
    * Drops what has expired and returns the number of entries dropped. Reads and writes do it too, a
    * bit at a time.

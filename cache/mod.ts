@@ -27,6 +27,7 @@ export * from "./cache.ts";
 export * from "./bounded_cache.ts";
 export * from "./eviction_policy.ts";
 export * from "./fifo.ts";
+export type { Frozen } from "./frozen.ts";
 export * from "./group.ts";
 export * from "./hash_ring.ts";
 export * from "./lfu.ts";

@@ -4,12 +4,13 @@ import type { DenoKv } from "../_internal/deno_kv/types.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, checkValue } from "../_internal/options.ts";
 import { abortable } from "../_internal/sync/abortable.ts";
-import { ENTRY_RULES } from "./_options.ts";
+import { checkLoadedTtl, ENTRY_RULES, LOAD_RULES } from "./_options.ts";
 import type { Cache, Loader, LoadOptions } from "./cache.ts";
 import type { CacheEngine } from "./engine/cache_engine.ts";
+import type { Frozen } from "./frozen.ts";
 import type { CacheStore } from "./tiered/cache_store.ts";
 import { chooseTier, claimKeys } from "./tiered/choose_tier.ts";
-import { Copies } from "./tiered/copies.ts";
+import { Copies, type RunningLoad } from "./tiered/copies.ts";
 import type { CacheDatabase } from "./tiered/database_tier.ts";
 import {
   enclosingLeases,
@@ -19,11 +20,12 @@ import {
   localLeasesOf,
   runLoader,
 } from "./tiered/leases.ts";
+import { LoadLocks } from "./tiered/load_locks.ts";
 import { type Notice, Notices } from "./tiered/notices.ts";
 import { handOut } from "./tiered/read_only.ts";
 import type { RedisStoreClient } from "./tiered/redis_tier.ts";
 import { hasLeftTags, joinTags, lacksTags, type Tags, tagsOf } from "./tiered/requested_tags.ts";
-import { type Found, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
+import { type Found, type LoadTerms, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
 import { nameOf, type Written } from "./tiered/tier.ts";
 
@@ -35,6 +37,7 @@ const CACHE_RULES = {
   backend: BACKEND,
   loadOnError: "function",
   timeoutMs: "positive",
+  lockMs: "positive",
 } as const;
 const TAGS = {
   expected: "an array of strings that are not empty",
@@ -42,6 +45,13 @@ const TAGS = {
     Array.isArray(tags) && tags.every((tag) => typeof tag === "string" && tag !== ""),
 };
 const RULES = { ...ENTRY_RULES, tags: TAGS } as const;
+const LOADING_RULES = {
+  ...LOAD_RULES,
+  tags: {
+    expected: `${TAGS.expected}, or a function that returns one`,
+    test: (tags: unknown): boolean => typeof tags === "function" || TAGS.test(tags),
+  },
+} as const;
 /** How long later calls of `get()` share a read of the store, which may have stalled. */
 const READ_PATIENCE_MS = 1_000;
 /** The default of `timeoutMs` for a cache that can do without its store. */
@@ -84,6 +94,13 @@ export interface TieredCacheOptions<K> {
    * that times out may still take effect. Default: 500 with `loadOnError`, otherwise no limit.
    */
   timeoutMs?: number;
+  /**
+   * Makes replicas share one load: the first locks the key, and the others wait up to this many
+   * milliseconds for its value before they load it themselves. A store of your own has no locks.
+   *
+   * @default {none: each replica loads}
+   */
+  lockMs?: number;
 }
 
 /**
@@ -96,6 +113,28 @@ export interface TieredEntryOptions {
   ttlMs?: number;
   /** Names by which {@linkcode TieredCache.invalidate} finds the entry. @default {none} */
   tags?: readonly string[];
+}
+
+/**
+ * Options for one call of {@linkcode TieredCache.getOrLoad}.
+ *
+ * @category Two tiers
+ */
+export interface TieredLoadOptions<V> extends LoadOptions<Frozen<V>> {
+  /**
+   * The entry's tags, or a function that computes them from the loaded value. With a function, a load
+   * during which any tag is invalidated caches nothing.
+   *
+   * @default {none}
+   */
+  tags?: readonly string[] | ((value: Frozen<V>) => readonly string[]);
+}
+
+/** A load of one key, on its terms. */
+interface KeyLoad<K, V> extends LoadTerms<V> {
+  readonly key: K;
+  readonly lease: Lease;
+  readonly running: RunningLoad;
 }
 
 /** A value from the store or from a loader. */
@@ -178,6 +217,8 @@ export class TieredCache<K, V> implements Disposable {
   /** Tells a load that its key was written meanwhile. */
   readonly #leases: LocalLeases;
   readonly #notices: Notices<K> | undefined;
+  readonly #locks: LoadLocks<K> | undefined;
+  readonly #lockMs: number;
   readonly #ttlMs: number;
   /** How long a copy is used before the store is read again. */
   readonly #copyMs: number;
@@ -205,7 +246,7 @@ export class TieredCache<K, V> implements Disposable {
     options: TieredCacheOptions<K> = {},
   ) {
     options = checkOptions("TieredCache", options, CACHE_RULES);
-    const { backend, loadOnError, timeoutMs } = options;
+    const { backend, loadOnError, timeoutMs, lockMs = 0 } = options;
     const engine = engineOf(local);
     const placed = chooseTier(store, options.prefix);
     const prefix = placed.prefix ?? "";
@@ -221,6 +262,11 @@ export class TieredCache<K, V> implements Disposable {
       );
     }
 
+    const { tokens } = placed.tier;
+    if (lockMs > 0 && tokens === undefined) {
+      throw new TypeError("Cannot use lockMs: it needs Redis, Deno KV, a kv database or a Map");
+    }
+
     this.#copies = copiesOf(engine, prefix);
     this.#releaseKeys = claimKeys(placed, engine);
     this.#leases = localLeasesOf(store, prefix);
@@ -228,6 +274,8 @@ export class TieredCache<K, V> implements Disposable {
     this.#guard = new StoreGuard(timeoutMs ?? defaultTimeoutMs, loadOnError);
     const staleMs = Math.max(staleWhileRevalidateMs, staleIfErrorMs);
     this.#entries = new SharedEntries(placed.tier, this.#leases, this.#guard, staleMs);
+    this.#lockMs = lockMs;
+    this.#locks = tokens && new LoadLocks(tokens, this.#guard, lockMs);
     this.#notices = backend && new Notices(backend, prefix, this.#drop);
     if (placed.isLocal) this.#leases.neighbours.add(new WeakRef(this.#drop));
   }
@@ -251,7 +299,7 @@ export class TieredCache<K, V> implements Disposable {
    * assertEquals(await cache.get("a"), 1);
    * ```
    */
-  async get(key: K): Promise<V | undefined> {
+  async get(key: K): Promise<Frozen<V> | undefined> {
     const { engine, reads } = this.#copies;
     const outer = enclosingLeases();
     if (outer !== undefined && (engine.freshMs(key) > 0 || reads.has(key))) {
@@ -262,7 +310,7 @@ export class TieredCache<K, V> implements Disposable {
     }
 
     const copy = engine.get(key);
-    if (copy !== undefined) return handOut(copy);
+    if (copy !== undefined) return handOut<V>(copy);
 
     const read = await reads.runInBackground(key, async (flight) => {
       const starting = this.#notices?.starting;
@@ -298,22 +346,31 @@ export class TieredCache<K, V> implements Disposable {
    * assertEquals(store.get("a"), 1);
    * ```
    */
-  getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions & TieredEntryOptions): Promise<V> {
-    if (options !== undefined) options = checkOptions("getOrLoad()", options, RULES);
-    const terms = this.#termsOf(options);
+  getOrLoad(
+    key: K,
+    load: (
+      key: K,
+      signal: AbortSignal,
+      previous?: Frozen<V>,
+    ) => V | Frozen<V> | Promise<V | Frozen<V>>,
+    options?: TieredLoadOptions<V>,
+  ): Promise<Frozen<V>> {
+    if (options !== undefined) options = checkOptions("getOrLoad()", options, LOADING_RULES);
+    const loader = load as Loader<K, V>;
+    const terms = options === undefined ? this.#termsOf(options) : this.#loadTermsOf(options);
     if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
 
     const { engine } = this.#copies;
     const outer = enclosingLeases();
     if (outer !== undefined && engine.holds(key) && !this.#reloaded.get(outer[0]!)?.has(key)) {
-      return this.#getOrLoadInLoader(key, loader, terms, { ...options }, outer);
+      return this.#getOrLoadInLoader(key, loader, terms, { ...options } as LoadOptions, outer);
     }
 
-    const isUsable = engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0);
+    const isUsable = engine.isUpToDate(key);
     const copy = isUsable && !options?.signal?.aborted ? engine.get(key) : undefined;
-    if (copy !== undefined) return Promise.resolve(handOut(copy));
+    if (copy !== undefined) return Promise.resolve(handOut<V>(copy));
 
-    return this.#getOrLoadSlowly(key, loader, terms, { ...options });
+    return this.#getOrLoadSlowly(key, loader, terms, { ...options } as LoadOptions);
   }
 
   /**
@@ -330,9 +387,9 @@ export class TieredCache<K, V> implements Disposable {
    * assertEquals(store.get("a"), 1);
    * ```
    */
-  set(key: K, value: V, options: TieredEntryOptions = {}): Promise<void> {
+  set(key: K, value: V | Frozen<V>, options: TieredEntryOptions = {}): Promise<void> {
     const terms = this.#termsOf(checkOptions("set()", options, RULES));
-    return this.#write({ key }, () => this.#entries.set(key, value, terms));
+    return this.#write({ key }, () => this.#entries.set(key, value as V, terms));
   }
 
   /**
@@ -355,8 +412,8 @@ export class TieredCache<K, V> implements Disposable {
   }
 
   /**
-   * Invalidates every entry that has one of the tags, in both tiers. It takes one write for each tag,
-   * and the entries stay in the store until they expire or are replaced.
+   * Invalidates every entry that has one of the tags, in both tiers. It takes one write for each tag
+   * and one more. The entries stay in the store until they expire or are replaced.
    *
    * @example
    * ```ts
@@ -407,6 +464,26 @@ export class TieredCache<K, V> implements Disposable {
     return { ttlMs: options?.ttlMs ?? this.#ttlMs, tags };
   }
 
+  #loadTermsOf({ ttlMs, tags }: TieredLoadOptions<V>): LoadTerms<V> {
+    if (typeof tags === "function") this.#entries.checkTags();
+    const terms: LoadTerms<V> = this.#termsOf({
+      ttlMs: typeof ttlMs === "function" ? this.#ttlMs : ttlMs ?? this.#ttlMs,
+      tags: typeof tags === "function" ? [] : tags ?? [],
+    });
+    if (typeof ttlMs !== "function" && typeof tags !== "function") return terms;
+
+    // `undefined` is not stored, so the functions need not expect it.
+    const ttlOf = typeof ttlMs !== "function"
+      ? undefined
+      : (value: V) => value === undefined ? terms.ttlMs : checkLoadedTtl(ttlMs(handOut<V>(value)));
+    const tagsOf = typeof tags !== "function" ? undefined : (value: V) => {
+      const own = value === undefined ? [] : tags(handOut<V>(value));
+      checkValue("getOrLoad()", "tags", own, TAGS);
+      return [...own];
+    };
+    return { ...terms, ttlOf, tagsOf };
+  }
+
   /**
    * A copy or a running load may be older than a write whose notice has yet to arrive. A value that is
    * made from it would be stored as current, and outlast the notice. So the store has the last word.
@@ -414,10 +491,10 @@ export class TieredCache<K, V> implements Disposable {
   async #getOrLoadInLoader(
     key: K,
     loader: Loader<K, V>,
-    terms: Terms,
+    terms: LoadTerms<V>,
     options: LoadOptions,
     outer: readonly Lease[],
-  ): Promise<V> {
+  ): Promise<Frozen<V>> {
     const earlier = this.#copies.loadOf(key);
     const value = await this.#getOrLoadSlowly(key, loader, terms, { ...options });
     const found = await abortable(this.#confirm(key, terms.ttlMs, outer), options.signal);
@@ -456,9 +533,9 @@ export class TieredCache<K, V> implements Disposable {
   async #getOrLoadSlowly(
     key: K,
     loader: Loader<K, V>,
-    terms: Terms,
+    terms: LoadTerms<V>,
     copy: LoadOptions,
-  ): Promise<V> {
+  ): Promise<Frozen<V>> {
     const { engine } = this.#copies;
     let isStale = false;
     const load: Loader<K, V> = async (_, signal, previous) => {
@@ -477,17 +554,19 @@ export class TieredCache<K, V> implements Disposable {
         // An abandoned load stores nothing, and one that never ends keeps no lease.
         if (signal.aborted) abandon();
         else signal.addEventListener("abort", abandon);
-        return loader(key, signal, handOut(stale ?? previous));
+        return loader(key, signal, handOut(stale ?? previous) as V | undefined);
       };
-      const filling = { key, lease, ttlMs: terms.ttlMs, tags: running.tags };
-      let outcome = await this.#readOrLoad(filling, call, isReload);
+      const filling = { ...terms, key, lease, running, tags: running.tags };
+      let outcome = await this.#readOrLoad(filling, call, isReload, this.#lockMs);
       if (lease.isOvertaken && await this.#lostTags(filling)) {
         // Neither value can take the other's tags: it may be older than their last invalidation.
         lease.isOvertaken = false;
         outcome = await this.#readOrLoad(filling, call, isReload);
         // To remove the entry would lose its tags, and the replicas would start over for ever.
         const tags = lease.isOvertaken && await this.#lostTags(filling);
-        if (tags) await this.#guard.attempt(key, this.#entries.leaveTags(key, outcome.entry, tags));
+        if (tags) {
+          await this.#guard.attempt(key, () => this.#entries.leaveTags(key, outcome.entry, tags));
+        }
       }
       copy.ttlMs = outcome.ttlMs;
       isStale = outcome.needsReload;
@@ -501,17 +580,18 @@ export class TieredCache<K, V> implements Disposable {
 
     const value = await engine.getOrLoad(key, load, copy, true);
     // Now that it has a stale copy, the local cache reloads in the background.
-    if (isStale && engine.holds(key)) engine.getOrLoad(key, load, copy, true).catch(() => {});
-    return handOut(value);
+    if (isStale) engine.reload(key, load, copy).catch(() => {});
+    return handOut<V>(value);
   }
 
   /** Reads a key from the store, or else loads it. In a reload, the callers already have an old value. */
   async #readOrLoad(
-    filling: Terms & { key: K; lease: Lease },
+    filling: KeyLoad<K, V>,
     load: (stale?: V) => V | Promise<V>,
     isReload: boolean,
+    waitMs = 0,
   ): Promise<Outcome<V>> {
-    const { key, ttlMs } = filling;
+    const { key, lease, running, ttlMs } = filling;
     const { engine } = this.#copies;
     const { refreshAheadMs = 0, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = engine.options;
 
@@ -529,21 +609,39 @@ export class TieredCache<K, V> implements Disposable {
       ttlMs: this.#lifetimeOfCopy(freshMs, askedMs),
       needsReload,
     });
-    if (freshMs > refreshAheadMs) return asStored(false);
+    const isDue = freshMs <= 0 || (freshMs <= refreshAheadMs &&
+      freshMs <= engine.refreshAheadMsOf(filling.ttlOf?.(stored as V) ?? ttlMs));
+    if (!isDue) return asStored(false);
     if (!isReload && freshMs > -staleWhileRevalidateMs) return asStored(true);
+
+    // With a stale copy, the local cache answers the callers whose load fails or is too slow.
+    const isCovered = !isReload && freshMs > -staleIfErrorMs;
+    if (isCovered && lease.isHeld && this.#copies.isLatest(key, running)) {
+      this.#copies.setEntryTags(key, storedTags);
+      engine.keepStale(key, stored as V, this.#lifetimeOfCopy(freshMs, askedMs));
+    }
+
+    if (waitMs > 0 && found !== UNAVAILABLE) {
+      await using attempt = await this.#locks!.takeOrWait(key, lease, waitMs);
+      // In a store of this process, the holder's entry has overtaken this load, which now starts over.
+      lease.isOvertaken = false;
+      return await this.#readOrLoad(filling, load, isReload, attempt.waitMs);
+    }
 
     try {
       const tags = isTagMissing || isTagsOnly ? joinTags(storedTags, filling.tags) : filling.tags;
       if (tags !== undefined) this.#copies.addTags(key, tags);
+      running.hasUnknownTags = filling.tagsOf !== undefined;
       // Without the store nothing is shared, so the loader may use any copy.
       const call = () =>
-        found === UNAVAILABLE ? load(stored) : runLoader(filling.lease, () => load(stored));
-      const loading = this.#entries.load({ ...filling, tags, found }, call);
-      const [value, leftMs, entry] = await loading;
+        found === UNAVAILABLE ? load(stored) : runLoader(lease, () => load(stored));
+      const loaded = await this.#entries.load({ ...filling, tags, found }, call);
+
+      if (running.hasUnknownTags && loaded.tags) this.#copies.addTags(key, loaded.tags);
       if (filling.tags !== undefined) this.#announceLoad({ key, loadedTags: filling.tags });
-      return { value, tags, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false, entry };
+      return { ...loaded, ttlMs: Math.min(loaded.freshMs, this.#copyMs), needsReload: false };
     } catch (error) {
-      if (isReload || freshMs <= -staleIfErrorMs) throw error;
+      if (!isCovered || -engine.freshMs(key) < staleIfErrorMs) throw error;
       return asStored(false);
     }
   }
@@ -556,7 +654,7 @@ export class TieredCache<K, V> implements Disposable {
   }
 
   /** If the entry that has overtaken a load lacks one of its tags, returns the tags of both. */
-  async #lostTags({ key, lease, ttlMs, tags }: Terms & { key: K; lease: Lease }): Promise<Tags> {
+  async #lostTags({ key, lease, ttlMs, tags }: KeyLoad<K, V>): Promise<Tags> {
     if (tags === undefined || !lease.isHeld) return undefined;
 
     const found = await this.#read(key, ttlMs);
@@ -568,7 +666,7 @@ export class TieredCache<K, V> implements Disposable {
   #read(key: K, ttlMs: number): Promise<Found<V> | typeof UNAVAILABLE> {
     if (this.#notices !== undefined) nameOf(key);
     const onTags = (tags: string[]): void => this.#copies.addTags(key, tags);
-    return this.#guard.attempt(key, this.#entries.read(key, ttlMs, onTags));
+    return this.#guard.attempt(key, () => this.#entries.read(key, ttlMs, onTags));
   }
 
   /** Counts from the start of the read, since the entry may have been replaced right after that. */

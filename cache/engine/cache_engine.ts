@@ -16,7 +16,7 @@ import { Flights, PATIENCE_MS } from "./flights.ts";
 import { LruPolicy } from "../eviction/lru_policy.ts";
 import type { SlotList } from "../eviction/slot_list.ts";
 import { TimerWheel } from "./_timer_wheel.ts";
-import { CACHE_POLICY, checkEntryOptions } from "../_options.ts";
+import { CACHE_POLICY, checkEntryOptions, checkLoadedTtl, LOAD_RULES } from "../_options.ts";
 
 /** One less than the number of entries at which a JavaScript `Map` throws. */
 const MAX_ENTRIES = 16_777_215;
@@ -52,6 +52,10 @@ export class CacheEngine<K, V> {
   readonly #recency: SlotList | undefined;
   /** The lifetime of each slot, where hits renew it. */
   readonly #lifetimes: number[] | undefined;
+  /** How long before its expiry each slot is reloaded, where entries are refreshed ahead. */
+  readonly #aheadMs: number[] | undefined;
+  /** The slots whose last load failed, each with its deadline, which tells that it has the same entry. */
+  readonly #failed = new Map<number, number>();
   readonly #timer: Timer | undefined;
   readonly #maxEntries: number;
   readonly #maxBytes: number;
@@ -92,6 +96,7 @@ export class CacheEngine<K, V> {
     this.#policy = policy;
     if (policy instanceof LruPolicy) this.#recency = policy.list;
     if (options.renewOnUse === true) this.#lifetimes = [0];
+    if (options.refreshAheadMs) this.#aheadMs = [0];
     if (options.sweepIntervalMs !== undefined && !isWorkerdStarting()) {
       this.#timer = sweepEvery(new WeakRef(this), options.sweepIntervalMs);
     }
@@ -186,6 +191,32 @@ export class CacheEngine<K, V> {
     return slot === undefined ? -Infinity : this.#freshUntil(slot) - this.#clock();
   }
 
+  /** Whether a key has a fresh entry that needs no reload yet. */
+  isUpToDate(key: K): boolean {
+    const slot = this.#index.get(key);
+    if (slot === undefined) return false;
+    return this.#freshUntil(slot) - this.#clock() > (this.#aheadMs?.[slot] ?? 0);
+  }
+
+  /** Returns how long before its expiry an entry is reloaded. One that would be due at once gets half its life. */
+  refreshAheadMsOf(ttlMs: number): number {
+    const { refreshAheadMs = 0 } = this.#options;
+    return ttlMs > refreshAheadMs ? refreshAheadMs : Math.max(0, ttlMs / 2);
+  }
+
+  /** Stores an expired value for the callers of a running load to fall back on. `ttlMs` is at most 0. */
+  keepStale(key: K, value: V, ttlMs: number): void {
+    const hasFailed = this.#hasFailed(key);
+    if (this.#store(key, value, { ttlMs }) && hasFailed) this.#noteFailure(key);
+    this.#notify();
+  }
+
+  /** Loads a key that has an entry again, in the background. */
+  async reload(key: K, loader: Loader<K, V>, options: LoadOptions<V>): Promise<void> {
+    const slot = this.#index.get(key);
+    if (slot !== undefined) await this.#refresh(key, this.#values[slot] as V, loader, options);
+  }
+
   /**
    * With `isChecked`, the options are read when the load has ended. So the loader can set `ttlMs`, which
    * may then be negative for a value that is stale already.
@@ -193,12 +224,12 @@ export class CacheEngine<K, V> {
   getOrLoad(
     key: K,
     loader: Loader<K, V>,
-    options: LoadOptions = NO_OPTIONS,
+    options: LoadOptions<V> = NO_OPTIONS,
     isChecked = options === NO_OPTIONS,
   ): Promise<V> {
     // An `async` method would allocate its frame for each hit.
     try {
-      if (!isChecked) options = checkEntryOptions("getOrLoad()", options);
+      if (!isChecked) options = checkEntryOptions("getOrLoad()", options, LOAD_RULES);
       options.signal?.throwIfAborted();
       const slot = this.#index.get(key);
       const leftMs = slot === undefined ? -Infinity : this.#freshUntil(slot) - this.#clock();
@@ -208,7 +239,7 @@ export class CacheEngine<K, V> {
       }
 
       const value = this.#hit(slot);
-      const isDue = leftMs <= (this.#options.refreshAheadMs ?? 0);
+      const isDue = leftMs <= (this.#aheadMs?.[slot] ?? 0);
       return Promise.resolve(isDue ? this.#refresh(key, value, loader, options) : value);
     } catch (error) {
       return Promise.reject(error);
@@ -396,6 +427,7 @@ export class CacheEngine<K, V> {
 
   #schedule(slot: number, ttlMs: number, nowMs: number): void {
     if (this.#lifetimes !== undefined) this.#lifetimes[slot] = ttlMs;
+    if (this.#aheadMs !== undefined) this.#aheadMs[slot] = this.refreshAheadMsOf(ttlMs);
     this.#wheel?.schedule(slot, nowMs + ttlMs + this.#staleMs);
   }
 
@@ -409,6 +441,7 @@ export class CacheEngine<K, V> {
     const value = this.#values[slot] as V;
     if (reason === "capacity") this.#evictions++;
     else if (reason === "expired") this.#expirations++;
+    if (this.#failed.size > 0) this.#failed.delete(slot);
     this.#policy.remove(slot);
     this.#wheel?.cancel(slot);
     this.#index.delete(key);
@@ -461,25 +494,51 @@ export class CacheEngine<K, V> {
   async #miss(
     key: K,
     loader: Loader<K, V>,
-    options: LoadOptions,
+    options: LoadOptions<V>,
     stale: V,
     staleMs: number,
   ): Promise<V> {
     const { staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = this.#options;
     this.#misses++;
     if (staleMs < staleWhileRevalidateMs) return this.#refresh(key, stale, loader, options);
+    if (staleMs < staleIfErrorMs && this.#hasFailed(key)) {
+      return this.#refresh(key, stale, loader, options, PATIENCE_MS);
+    }
 
     try {
       this.#policy.miss?.(key);
       return await this.#flights.run(key, this.#loadOf(key, loader, options), options.signal);
     } catch (error) {
-      if (options.signal?.aborted || staleMs >= staleIfErrorMs) throw error;
+      const { signal } = options;
+      if (signal?.aborted && signal.reason?.name !== "TimeoutError") throw error;
+
+      if (staleIfErrorMs > 0 && -this.freshMs(key) < staleIfErrorMs) {
+        this.#noteFailure(key);
+        return this.#values[this.#index.get(key)!] as V;
+      }
+      if (staleMs >= staleIfErrorMs) throw error;
       return stale;
     }
   }
 
+  #noteFailure(key: K): void {
+    const slot = this.#index.get(key)!;
+    if (!this.#isFresh(slot)) this.#failed.set(slot, this.#freshUntil(slot));
+  }
+
+  #hasFailed(key: K): boolean {
+    const slot = this.#index.get(key);
+    return slot !== undefined && this.#failed.get(slot) === this.#freshUntil(slot);
+  }
+
   /** Returns `current`, and loads in the background; a failure leaves the entry as it is and is counted. */
-  #refresh(key: K, current: V, loader: Loader<K, V>, options: LoadOptions): V | Promise<V> {
+  #refresh(
+    key: K,
+    current: V,
+    loader: Loader<K, V>,
+    options: LoadOptions<V>,
+    patienceMs = this.#reloadPatienceMs(),
+  ): V | Promise<V> {
     // On workerd, only joining a load reveals that it has ended with its request.
     if (this.#flights.isJoinable(key) && !isWorkerd()) return current;
 
@@ -487,7 +546,7 @@ export class CacheEngine<K, V> {
     const load = this.#loadOf(key, loader, options);
     const started = isWorkerd()
       ? this.#flights.run(key, load, mustWait ? options.signal : undefined)
-      : this.#flights.runInBackground(key, load, this.#reloadPatienceMs());
+      : this.#flights.runInBackground(key, load, patienceMs);
     const loading = started.catch(() => {});
     options.waitUntil?.(loading);
     return mustWait ? loading.then(() => current) : current;
@@ -500,7 +559,7 @@ export class CacheEngine<K, V> {
     return Math.max(windowMs, 2 * this.#longestLoadMs);
   }
 
-  #loadOf(key: K, loader: Loader<K, V>, options: LoadOptions): (flight: Flight) => Promise<V> {
+  #loadOf(key: K, loader: Loader<K, V>, options: LoadOptions<V>): (flight: Flight) => Promise<V> {
     return async (flight) => {
       const startMs = this.#now();
       let tookMs: number | undefined;
@@ -510,7 +569,7 @@ export class CacheEngine<K, V> {
         const value = await loader(key, flight.signal, previous);
         tookMs = this.#now() - startMs;
         if (!flight.forgotten) this.#longestLoadMs = Math.max(this.#longestLoadMs, tookMs);
-        const isStored = !flight.forgotten && this.#keep(key, value, options);
+        const isStored = !flight.forgotten && this.#keep(key, value, termsOf(value, options));
         this.#notify();
         if (!isStored) this.#giveUp(key, value, flight.forgotten ? "deleted" : "capacity");
         return value;
@@ -523,6 +582,13 @@ export class CacheEngine<K, V> {
       }
     };
   }
+}
+
+/** Returns the options of a loaded value's entry. */
+function termsOf<V>(value: V, options: LoadOptions<V>): SetOptions {
+  const { ttlMs } = options;
+  if (typeof ttlMs !== "function") return options as SetOptions;
+  return { ...options, ttlMs: checkLoadedTtl(ttlMs(value)) };
 }
 
 /** A clock that skips workerd's jump from 0 to the present, which would expire every entry. */

@@ -196,13 +196,17 @@ ifAllowed.test("No load of a `TieredCache` undoes another process's write in Red
   for (const world of worlds(6)) {
     // Commands overtake each other, as they do in a pool of connections. A reply can be lost too.
     const command = async (name, ...args) => {
+      // Most commands for tokens pass at once, or few loads would get as far as their values.
+      const isForToken = args.some((arg) => String(arg).startsWith("groundwork-tag:"));
+      if (isForToken && world.random.chance(0.8)) return world.track(redis.command(name, ...args));
+
       await world.delay(`${name} to Redis`);
       const reply = await world.track(redis.command(name, ...args));
       if (world.random.chance(0.3)) await world.delay(`reply to ${name}`);
       return reply;
     };
     await redis.command("FLUSHALL");
-    const peek = async (key) => JSON.parse(await redis.get(key)) ?? undefined;
+    const peek = cache.redisStore(redis).get;
     const tolerant = { loadOnError: () => true, timeoutMs: Infinity };
     await runTiers(world, () => ({ command }), peek, world.random.pick([{}, tolerant]));
   }

@@ -53,7 +53,7 @@ ifAllowed.test("`loadOnError` keeps a cache loading while Redis is full", async 
   // A load without a lease stores nothing, even if Redis has recovered by its end.
   await cache.getOrLoad("during", () => redis.command("CONFIG", "SET", "maxmemory", 0));
   await cache.getOrLoad("after", () => 1);
-  assertEquals((await redis.keys("*")).sort(), ["after", "old"]);
+  assertEquals((await redis.keys("*")).sort(), ["after", 'groundwork-tag:["",""]', "old"]);
 });
 
 Deno.test("`loadOnError` neither hides a loader's error nor extends a lifetime", async () => {

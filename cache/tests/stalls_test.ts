@@ -102,7 +102,7 @@ ifAllowed.test("A slow load of a `TieredCache` undoes neither `set()` nor `delet
   assertEquals(await afterOvertaking(() => redisStore(redis), setPlainly), ["new", "new"]);
 
   await assertRejects(() => over(redis).getOrLoad("failing", () => Promise.reject(new Error())));
-  await until(async () => (await redis.command("KEYS", "*")).join() === "k");
+  await until(async () => (await redis.keys("*")).sort().join() === 'groundwork-tag:["",""],k');
 });
 
 ifAllowed.test("A lease has the slot of its key, as a cluster needs", async () => {
@@ -183,5 +183,5 @@ Deno.test("`redisStore()` does without leases if a client's prefix moves them to
     redisStore({ command }),
   );
   assertEquals(await cache.getOrLoad("k", () => 1), 1);
-  assertEquals([[...values], warnings.messages.length], [[], 1]);
+  assertEquals([[...values.keys()], warnings.messages.length], [['groundwork-tag:["",""]'], 1]);
 });

@@ -16,6 +16,8 @@ export interface RunningLoad extends Disposable {
   lease: Lease | undefined;
   /** Whether a load with more tags has taken its place. */
   isReplaced: boolean;
+  /** Whether its value will name tags, so that any invalidation may concern it. */
+  hasUnknownTags: boolean;
 }
 
 /**
@@ -82,6 +84,7 @@ export class Copies<K, V> {
       tags,
       lease: undefined,
       isReplaced: false,
+      hasUnknownTags: false,
       [Symbol.dispose]: () => void (this.isLatest(key, load) && this.#loads.delete(key)),
     };
     this.#loads.set(key, load);
@@ -114,6 +117,7 @@ export class Copies<K, V> {
 
   dropTag(tag: string): void {
     for (const key of [...this.#keysOf.get(tag) ?? []]) this.drop(key);
+    for (const [key, load] of this.#loads) if (load.hasUnknownTags) this.drop(key);
   }
 
   dropAll(): void {

@@ -6,6 +6,7 @@
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { setMember } from "../../_internal/records.ts";
+import type { Frozen } from "../frozen.ts";
 import { isBuiltIn, tagOf } from "./_plain_data.ts";
 
 /** The values that have parts to copy, each with whether one of those occurs twice. */
@@ -55,9 +56,10 @@ export function seal<V>(value: V): V {
 }
 
 /** Returns a sealed value for one caller. Any other value is returned as it is. */
-export function handOut<V>(value: V): V {
+export function handOut<V>(value: V): Frozen<V> {
   const note = isObject(value) ? unfrozen.get(value) : undefined;
-  return note === undefined ? value : copyOf(value, note.hasRepeats ? new Map() : undefined) as V;
+  if (note === undefined) return value as Frozen<V>;
+  return copyOf(value, note.hasRepeats ? new Map() : undefined) as Frozen<V>;
 }
 
 /** It goes no deeper than the store's decoder went. */

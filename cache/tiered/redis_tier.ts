@@ -3,21 +3,18 @@
  *
  * Format 1 is the value's JSON. Format 2 is for an entry with marks, or with types that JSON lacks:
  * `2`, the header's JSON, a line feed, and the value's JSON. That is not JSON as a whole, so a reader of
- * format 1 fails instead of returning it.
+ * format 1 fails instead of returning it. A reader ignores the fields of a header that it does not know.
  */
 import { stringifyWhole } from "../../_internal/json_loss.ts";
-import { deadline } from "../../_internal/time.ts";
-import { failFastCommands } from "../redis_slots/moving_slots.ts";
 import { joinKey } from "./_prefixes.ts";
 import { fromTypedJson, toTypedJson } from "./_typed_json.ts";
-import { isRefusal, RedisLeases } from "./redis_leases.ts";
-import { GENERATION, hasMarks, type Marks, type Tier, type Tokens, type Written } from "./tier.ts";
+import { RedisLeases } from "./redis_leases.ts";
+import { expiry, RedisTokens } from "./redis_tokens.ts";
+import { hasMarks, type Marks, type Tier, type Written } from "./tier.ts";
 
 const WITH_HEADER = "2{";
 /** The reply of `PTTL` for a key without a lifetime. */
 const NO_EXPIRY = -1;
-/** How long a cluster's other shards wait for the one that has the generation. */
-const GENERATION_PATIENCE_MS = 100;
 
 /**
  * The part of a `RedisClient` or a `RedisCluster` that {@linkcode redisStore} uses.
@@ -37,10 +34,6 @@ interface Json {
   readonly hasTypes?: boolean | undefined;
 }
 
-function expiry(ttlMs: number): (string | number)[] {
-  return ttlMs === Infinity ? [] : ["PX", Math.ceil(ttlMs)];
-}
-
 /** Returns the arguments of `SET` after the key; none for no entry. */
 function argumentsOf(entry: Written<Json> | undefined): (string | number)[] {
   if (entry === undefined) return [];
@@ -48,36 +41,6 @@ function argumentsOf(entry: Written<Json> | undefined): (string | number)[] {
   const { content: { text, hasTypes }, marks, ttlMs } = entry;
   const header = hasTypes || hasMarks(marks) ? `2${JSON.stringify({ ...marks, hasTypes })}\n` : "";
   return [header + text, ...expiry(ttlMs)];
-}
-
-function redisTokens(client: RedisStoreClient, prefix: string): Tokens {
-  const keyOf = (name: string): string => `groundwork-tag:${JSON.stringify([prefix, name])}`;
-  const read = async (name: string): Promise<string | undefined> =>
-    (await client.command("GET", keyOf(name)))?.toString();
-
-  // Every read needs the generation. While it cannot be read, nobody can replace it either.
-  const isCluster = failFastCommands.has(client);
-  let known: string | undefined;
-  const readGeneration = (): Promise<string | undefined> => {
-    const reading = read(GENERATION).then((token) => known = token, (error) => {
-      if (isCluster || isRefusal(error)) return known;
-      throw error;
-    });
-    return isCluster ? deadline(reading, GENERATION_PATIENCE_MS, () => known) : reading;
-  };
-
-  return {
-    read: (name) => name === GENERATION ? readGeneration() : read(name),
-    async create(name, token, ttlMs) {
-      const isSet = await client.command("SET", keyOf(name), token, "NX", ...expiry(ttlMs));
-      return isSet ? token : await read(name) ?? token;
-    },
-    async write(name, token, ttlMs) {
-      if (token === undefined) await client.command("DEL", keyOf(name));
-      else await client.command("SET", keyOf(name), token, ...expiry(ttlMs));
-      if (name === GENERATION) known = token;
-    },
-  };
 }
 
 /** Keeps entries under a prefix. With a reviver, values are plain JSON. */
@@ -88,6 +51,7 @@ export function redisTier<K, V>(
 ): Tier<K, V, Json> {
   const leases = new RedisLeases(client);
   const keyOf = (key: K): string => joinKey(client, prefix, key);
+  const tokens = new RedisTokens(client, prefix, keyOf);
   const decode = ({ text, hasTypes }: Json): V =>
     hasTypes ? fromTypedJson(text) as V : JSON.parse(text, reviver);
 
@@ -128,6 +92,7 @@ export function redisTier<K, V>(
         release: lease.release,
       };
     },
-    tokens: redisTokens(client, prefix),
+    tokens,
+    lossChecks: tokens,
   };
 }

@@ -1,8 +1,10 @@
 import { callerClock } from "../../_internal/time.ts";
 import type { Lease, LocalLeases } from "./leases.ts";
 import { seal } from "./read_only.ts";
+import { joinTags, type Tags } from "./requested_tags.ts";
 import { type StoreGuard, UNAVAILABLE } from "./store_guard.ts";
 import {
+  ANY_TAG,
   type Marks,
   NO_TOKEN,
   type SharedLease,
@@ -19,6 +21,7 @@ export interface Found<V> {
   /** How long a valid entry is still fresh, or less than 0 if it is stale. */
   readonly freshMs: number;
   readonly generation: string | undefined;
+  readonly runs: string | undefined;
 }
 
 /** The lifetime and the tags of a new entry. */
@@ -27,8 +30,24 @@ export interface Terms {
   readonly tags: readonly string[] | undefined;
 }
 
+/** The terms of a load, some of which may follow from its value. */
+export interface LoadTerms<V> extends Terms {
+  readonly ttlOf?: ((value: V) => number) | undefined;
+  readonly tagsOf?: ((value: V) => readonly string[]) | undefined;
+}
+
+/** The outcome of a load. */
+export interface Loaded<V> {
+  /** The value as other processes read it. */
+  readonly value: V;
+  readonly tags: Tags;
+  readonly freshMs: number;
+  /** The entry that was offered to the store. */
+  readonly entry?: Written<unknown> | undefined;
+}
+
 /** A load, and what it has seen of its key. */
-export interface Filling<K, V> extends Terms {
+export interface Filling<K, V> extends LoadTerms<V> {
   readonly key: K;
   readonly lease: Lease;
   readonly found: Found<V> | typeof UNAVAILABLE;
@@ -44,6 +63,8 @@ export class SharedEntries<K, V> {
   readonly #staleMs: number;
   /** For each key, resolves when its latest write has been handed to the store. */
   readonly #sending = new Map<K, Promise<unknown>>();
+  #creatingGeneration: Promise<string | undefined> | undefined;
+  #clears = 0;
 
   constructor(tier: Tier<K, V>, leases: LocalLeases, guard: StoreGuard<K>, staleMs: number) {
     this.#tier = tier;
@@ -66,29 +87,33 @@ export class SharedEntries<K, V> {
    * @param onTags Hears of the entry's tags before they are checked, so it misses no invalidation.
    */
   async read(key: K, ttlMs: number, onTags: (tags: string[]) => void): Promise<Found<V>> {
+    const { lossChecks } = this.#tier;
     const reading = this.#tier.read(key);
-    const [stored, generation] = await Promise.all([reading, this.#versions?.generation()]);
+    const [stored, generation, runs] = await Promise.all([
+      reading,
+      this.#versions?.generation(),
+      lossChecks?.readRuns(key),
+    ]);
 
-    let isValid = stored !== undefined && stored.generation === generation;
-    if (isValid && stored!.tags !== undefined) {
-      onTags(stored!.tags.map(([tag]) => tag));
-      isValid = await this.#versions!.areCurrent(stored!.tags);
-    }
+    let isValid = false;
+    if (stored?.tags !== undefined) {
+      const tags = stored.tags.map(([tag]) => tag);
+      onTags(tags);
+      const [areCurrent, runs] = await Promise.all([
+        this.#versions!.areCurrent(stored.tags),
+        lossChecks?.readRuns(key, tags),
+      ]);
+      isValid = areCurrent && this.#isCurrent(stored, { generation, runs });
+    } else if (stored !== undefined) isValid = this.#isCurrent(stored, { generation, runs });
+
     const freshMs = isValid ? (stored!.remainingMs ?? ttlMs) - this.#staleMs : -Infinity;
     if (isValid) this.#sealed(stored!.value);
-    return { stored, freshMs, generation };
+    return { stored, freshMs, generation, runs };
   }
 
-  /**
-   * Loads a value and stores it. The lease is lost or overtaken if the key was written meanwhile.
-   *
-   * @returns The value as other processes read it, and how long it is still fresh, and the entry for it.
-   */
-  async load(
-    filling: Filling<K, V>,
-    load: () => V | Promise<V>,
-  ): Promise<[V, freshMs: number, entry?: Written<unknown> | undefined]> {
-    const { key, lease, found, ttlMs } = filling;
+  /** Loads a value and stores it. The lease is lost or overtaken if the key was written meanwhile. */
+  async load(filling: Filling<K, V>, load: () => V | Promise<V>): Promise<Loaded<V>> {
+    const { key, lease, found } = filling;
     // The store may be back when the load ends, but without a lease it could undo a write there.
     const taken = found === UNAVAILABLE ? UNAVAILABLE : await this.#prepare(filling, found);
 
@@ -97,19 +122,28 @@ export class SharedEntries<K, V> {
       const loaded = await load();
       const content = loaded === undefined ? undefined : this.#tier.encode(loaded);
       const value = content === undefined ? loaded : this.#sealed(this.#tier.decode(content));
-      if (taken === UNAVAILABLE || !lease.isHeld) return [value, ttlMs];
+      const ttlMs = filling.ttlOf?.(value) ?? filling.ttlMs;
+      const ownTags = filling.tagsOf?.(value);
+      const tags = ownTags?.length ? joinTags(filling.tags, ownTags) : filling.tags;
+      if (taken === UNAVAILABLE || !lease.isHeld) return { value, tags, freshMs: ttlMs };
 
       const sinceMs = callerClock.monotonic();
-      const entry = this.#entryOf(content, taken.marks, ttlMs);
+      const marks = ownTags === undefined
+        ? taken.marks
+        : await this.#guard.attempt(key, () => this.#addTags(key, taken.marks, tags, ttlMs));
+      if (marks === undefined) lease[Symbol.dispose]();
+      if (marks === undefined || marks === UNAVAILABLE) return { value, tags, freshMs: ttlMs };
+
+      const entry = this.#entryOf(content, marks, ttlMs);
       const fitting = entry && this.#tier.fits?.(entry) === false ? undefined : entry;
       const { stored } = found as Found<V>;
       const outcome = await this.#guard.attempt(
         key,
-        taken.shared?.fill(fitting, stored) ?? this.#fill(key, fitting, lease, stored),
+        () => taken.shared?.fill(fitting, stored) ?? this.#fill(key, fitting, lease, stored),
       );
       isAnswered = outcome !== UNAVAILABLE;
       if (outcome === false) lease.isOvertaken = true;
-      return [value, ttlMs - (callerClock.monotonic() - sinceMs), fitting];
+      return { value, tags, freshMs: ttlMs - (callerClock.monotonic() - sinceMs), entry: fitting };
     } finally {
       if (!isAnswered && taken !== UNAVAILABLE) void taken.shared?.release();
     }
@@ -121,12 +155,20 @@ export class SharedEntries<K, V> {
 
     const content = this.#tier.encode(value);
     const versions = this.#versions;
-    const marks = versions &&
-      Promise.all([versions.generation(), tags && versions.tokensOf(tags, ttlMs + this.#staleMs)]);
-    const entry = marks?.then(([generation, tags]) =>
-      this.#entryOf(content, { generation, tags }, ttlMs)
+    if (versions === undefined) return this.#write(key, this.#entryOf(content, {}, ttlMs));
+
+    const clears = this.#clears;
+    const entry = Promise.all([
+      versions.generation().then((token) => token ?? this.#createGeneration()),
+      tags && versions.tokensOf(tags, ttlMs + this.#staleMs),
+      this.#tier.lossChecks?.readRuns(key, tags),
+    ]).then(([generation, tags, runs]) =>
+      // A generation that had to be created may be that of a later `clear()`.
+      clears === this.#clears
+        ? this.#entryOf(content, { generation, tags, runs }, ttlMs)
+        : undefined
     );
-    return this.#write(key, entry ?? this.#entryOf(content, {}, ttlMs));
+    return this.#write(key, entry);
   }
 
   /** Replaces a key's entry by an invalid one, which passes tags on to the next load. */
@@ -145,10 +187,11 @@ export class SharedEntries<K, V> {
 
   invalidate(tags: readonly string[]): Promise<unknown> {
     this.checkTags();
-    return Promise.all(tags.map((tag) => this.#versions!.invalidate(tag)));
+    return this.#versions!.invalidate(tags);
   }
 
   clear(): Promise<unknown> {
+    this.#clears++;
     if (this.#versions !== undefined) return this.#versions.clear();
     if (this.#tier.clear === undefined) {
       throw new TypeError("Cannot clear the TieredCache: its store has no method clear()");
@@ -166,27 +209,63 @@ export class SharedEntries<K, V> {
     return { content, marks, ttlMs: ttlMs + this.#staleMs };
   }
 
+  #isCurrent(entry: Marks, current: Marks): boolean {
+    return this.#tier.lossChecks?.isCurrent(entry, current) ??
+      entry.generation === current.generation;
+  }
+
+  #createGeneration(): Promise<string | undefined> | undefined {
+    return this.#creatingGeneration ??= this.#tier.lossChecks?.createGeneration()
+      .finally(() => this.#creatingGeneration = undefined);
+  }
+
   /** Takes the lease and the tokens, which must be older than the value. */
   async #prepare(
-    { key, tags, ttlMs }: Filling<K, V>,
-    { generation }: Found<V>,
+    { key, tags, tagsOf, ttlMs }: Filling<K, V>,
+    { generation, runs }: Found<V>,
   ): Promise<{ shared: SharedLease<unknown> | undefined; marks: Marks } | typeof UNAVAILABLE> {
-    const taking = this.#tier.takeLease?.(key);
-    const tokens = tags && this.#versions!.tokensOf(tags, ttlMs + this.#staleMs);
-    if (taking === undefined && tokens === undefined) {
+    const watched = tagsOf === undefined ? tags : [...tags ?? [], ANY_TAG];
+    if (this.#tier.takeLease === undefined && watched === undefined) {
       return { shared: undefined, marks: { generation } };
     }
 
+    let taking: Promise<SharedLease<unknown>> | undefined;
     let isTaken = false;
     try {
-      const taken = await this.#guard.attempt(key, Promise.all([taking, tokens]));
+      const taken = await this.#guard.attempt(key, () =>
+        Promise.all([
+          taking = this.#tier.takeLease?.(key),
+          generation ?? this.#createGeneration(),
+          watched && this.#versions!.tokensOf(watched, ttlMs + this.#staleMs),
+          watched === undefined ? runs : this.#tier.lossChecks?.readRuns(key, watched),
+        ]));
       if (taken === UNAVAILABLE) return taken;
 
       isTaken = true;
-      return { shared: taken[0], marks: { generation, tags: taken[1] } };
+      return { shared: taken[0], marks: { generation: taken[1], tags: taken[2], runs: taken[3] } };
     } finally {
       if (!isTaken) taking?.then((late) => late?.release(), () => {});
     }
+  }
+
+  /**
+   * Returns the marks for tags that came with the value. Their tokens are younger than the value, so
+   * there are none if any tag has been invalidated since the load began.
+   */
+  async #addTags(key: K, before: Marks, tags: Tags, ttlMs: number): Promise<Marks | undefined> {
+    const { lossChecks } = this.#tier;
+    const [tokens, runs] = await Promise.all([
+      tags && this.#versions!.tokensOf(tags, ttlMs + this.#staleMs),
+      lossChecks?.readRuns(key, tags),
+    ]);
+
+    const [areCurrent, watchedRuns] = await Promise.all([
+      this.#versions!.areCurrent(before.tags!),
+      lossChecks?.readRuns(key, before.tags!.map(([tag]) => tag)),
+    ]);
+    return areCurrent && watchedRuns === before.runs
+      ? { ...before, tags: tokens, runs }
+      : undefined;
   }
 
   /** Stores a loaded value in a store without leases of its own, and tells whether it may be kept. */

@@ -1,10 +1,12 @@
 import { callerClock, deadline } from "../../_internal/time.ts";
+import { Pacer } from "./_pacer.ts";
 
 /** The outcome of a call to the store whose failure the cache tolerates. */
 export const UNAVAILABLE: unique symbol = Symbol("unavailable");
 
 /** Limits how long a `TieredCache` waits for its store, and decides which errors it tolerates. */
 export class StoreGuard<K> {
+  readonly #pacer = new Pacer();
   readonly #timeoutMs: number;
   readonly #tolerates: ((error: unknown, key: K) => boolean) | undefined;
 
@@ -17,9 +19,9 @@ export class StoreGuard<K> {
    * Waits for a step of a read or a load. A failure says nothing about other keys, which may be on
    * healthy shards, so there is no circuit breaker.
    */
-  attempt<Result>(key: K, step: Promise<Result>): Promise<Result | typeof UNAVAILABLE> {
+  attempt<Result>(key: K, step: () => Promise<Result>): Promise<Result | typeof UNAVAILABLE> {
     const tolerates = this.#tolerates;
-    const limited = this.#limit(step, "");
+    const limited = this.#pacer.run(() => this.#limit(step(), ""));
     if (tolerates === undefined) return limited;
 
     return limited.catch(async (error): Promise<typeof UNAVAILABLE> => {

@@ -2,8 +2,10 @@
 
 /** The tokens that were current before an entry's value was made. It is valid while they all are. */
 export interface Marks {
-  /** The token of the last `clear()`, if there has been one. */
+  /** The token that `clear()` replaces. Only Redis has one before the first `clear()`. */
   readonly generation?: string | undefined;
+  /** The runs of the servers that held the entry and its tokens. */
+  readonly runs?: string | undefined;
   readonly tags?: readonly (readonly [tag: string, token: string])[] | undefined;
 }
 
@@ -46,8 +48,22 @@ export interface Tokens {
 
 /** The name of the token that `clear()` replaces. A tag is never empty. */
 export const GENERATION = "";
+/** The name of the token that every `invalidate()` removes. */
+export const ANY_TAG = "\0any";
+/** Begins the name of the token that locks a key for one replica's load. */
+export const LOCK_PREFIX = "\0lock:";
 /** A token that no tag has. An entry with it is invalid, and only there for its tags. */
 export const NO_TOKEN = "";
+
+/** The extra checks for a store that can evict a token, or go back to an earlier state. */
+export interface LossChecks<K> {
+  /** Creates the missing generation for an entry, so that its later loss invalidates the entry. */
+  createGeneration(): Promise<string | undefined>;
+  /** Identifies the runs of the servers that hold a key, the generation and the tags. */
+  readRuns(key: K, tags?: readonly string[]): Promise<string | undefined>;
+  /** Whether an entry belongs to the current generation and runs. */
+  isCurrent(entry: Marks, current: Marks): boolean;
+}
 
 /** A store. `Content` is a value in the store's form. */
 export interface Tier<K, V, Content = unknown> {
@@ -66,13 +82,19 @@ export interface Tier<K, V, Content = unknown> {
   takeLease?(key: K): Promise<SharedLease<Content>>;
   /** A store of the user's own has none. It keeps no marks, and no entries beyond their lifetime. */
   readonly tokens?: Tokens;
+  readonly lossChecks?: LossChecks<K>;
   /** Removes all entries of a store without tokens. */
   readonly clear?: (() => unknown) | undefined;
 }
 
 /** Whether an entry needs its marks stored. */
-export function hasMarks({ generation, tags }: Marks): boolean {
-  return generation !== undefined || tags !== undefined;
+export function hasMarks({ generation, runs, tags }: Marks): boolean {
+  return generation !== undefined || runs !== undefined || tags !== undefined;
+}
+
+/** Returns a random token. */
+export function newToken(): string {
+  return crypto.randomUUID().slice(-12);
 }
 
 /** Returns a key that can be written down. */

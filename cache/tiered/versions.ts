@@ -1,6 +1,6 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { microtask } from "../../_internal/time.ts";
-import { GENERATION, type Marks, type Tokens } from "./tier.ts";
+import { ANY_TAG, GENERATION, type Marks, newToken, type Tokens } from "./tier.ts";
 
 /** A tag's token lives for this many lifetimes of the entry that needed it, or at least for a day. */
 const TOKEN_LIFETIMES = 10;
@@ -40,13 +40,22 @@ export class Versions {
     );
   }
 
-  async invalidate(tag: string): Promise<void> {
-    await this.#tokens.write(tag, undefined, 0);
-    this.#creating.delete(tag);
+  async invalidate(tags: readonly string[]): Promise<void> {
+    try {
+      // This goes first, for the loads that learn their tags only from their values.
+      await this.#remove(ANY_TAG);
+    } finally {
+      await Promise.all(tags.map((tag) => this.#remove(tag)));
+    }
   }
 
   async clear(): Promise<void> {
     await this.#tokens.write(GENERATION, newToken(), Infinity);
+  }
+
+  async #remove(tag: string): Promise<void> {
+    await this.#tokens.write(tag, undefined, 0);
+    this.#creating.delete(tag);
   }
 
   #read(name: string): Promise<string | undefined> {
@@ -66,8 +75,4 @@ export class Versions {
       }
     });
   }
-}
-
-function newToken(): string {
-  return crypto.randomUUID().slice(-12);
 }

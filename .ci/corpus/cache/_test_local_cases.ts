@@ -73,12 +73,17 @@ export const cases: Case[] = [
       result: { value: undefined, has: true },
     },
   ),
-  alike("Chain calls of `set()`", (cache) => cache.set("a", 1).set("b", 2).size, 2, {
-    kind: "open",
-    reason:
-      "`set()` returns whether it stored the entry, not the cache. Write one statement for each call.",
-    error: /set is not a function/,
-  }),
+  {
+    task: "Chain calls of `set()`",
+    peer,
+    theirs: () => new LRUCache({ max: 2 }).set("a", 1).set("b", 2).size,
+    result: 2,
+    difference: {
+      kind: "missing",
+      reason:
+        "`set()` returns whether it stored the entry, since one can be too large. Write one statement for each call.",
+    },
+  },
   {
     task: "Limit the total size",
     peer,
@@ -114,9 +119,9 @@ export const cases: Case[] = [
     },
     result: "A",
     difference: {
-      kind: "open",
+      kind: "protective",
       reason:
-        "A cache needs `maxEntries` or `maxBytes`, even if it sweeps its expired entries. Add a generous bound.",
+        "A TTL limits the age of entries but not their number, so a burst of new keys could exhaust the heap. Add a generous `maxEntries` or `maxBytes`.",
       error: /without a bound/,
     },
   },
@@ -261,11 +266,14 @@ export const cases: Case[] = [
       await cache.fetch("a");
       return cache.getRemainingTTL("a");
     },
-    result: 50,
-    difference: {
-      kind: "missing",
-      reason: "A loader returns only the value. Load it yourself, and pass `ttlMs` to `set()`.",
+    async ours(clock = createClock()) {
+      const cache = new LruCache({ maxEntries: 2, ttlMs: 10, ...clock.ours });
+      await cache.getOrLoad("a", () => ({ expiresInMs: 50 }), {
+        ttlMs: (token) => token.expiresInMs,
+      });
+      return cache.remainingMs("a");
     },
+    result: 50,
   },
   {
     task: "Dump a cache and load it again",

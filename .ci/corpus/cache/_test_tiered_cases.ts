@@ -116,7 +116,7 @@ export const cases: Case[] = [
     difference: {
       kind: "protective",
       reason:
-        "The callers on a replica share one copy, so one request's change would leak into the others' responses, on that replica alone. The value is frozen: write `toSorted()`, or copy it.",
+        "The callers on a replica share one copy, so one request's change would leak into the others' responses, on that replica alone. The value is frozen, and its type is read-only: write `toSorted()`, or copy it.",
       error: /read.only/,
     },
   },
