@@ -20,7 +20,7 @@ const CACHES = {
 
 for (const [name, create] of Object.entries(CACHES)) {
   /** Gives up on a load that has begun. A `TieredCache` then has its stale value only in the store. */
-  async function giveUp(reason) {
+  const giveUp = async (reason) => {
     using time = new FakeTime();
     const cache = create({ ttlMs: 100, staleIfErrorMs: HOUR_MS });
     await cache.set("k", "stale");
@@ -29,7 +29,7 @@ for (const [name, create] of Object.entries(CACHES)) {
     const controller = new AbortController();
     const load = () => Promise.resolve().then(() => controller.abort(reason)).then(never);
     return await cache.getOrLoad("k", load, { signal: controller.signal });
-  }
+  };
 
   Deno.test(`\`${name}\` serves a stale value after a timeout, but not after a cancellation`, async () => {
     assertEquals(await giveUp(new DOMException("Too slow", "TimeoutError")), "stale");

@@ -5,6 +5,7 @@ import { stub } from "@std/testing/mock";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { LruCache, TieredCache } from "../mod.ts";
@@ -93,7 +94,7 @@ for (const policy of POLICIES) {
       const change = (keys) => keys.forEach((key) => versions.set(key, versions.get(key) + 1));
       const tagOf = (key) => `tag:${key % 3}`;
 
-      async function readAll() {
+      const readAll = async () => {
         if (random.chance(0.5)) replicas[random.below(3)] = rig.replica({ prefix });
         const { local, cache } = random.pick(replicas);
         local.clear();
@@ -101,7 +102,7 @@ for (const policy of POLICIES) {
           KEYS.map((key) => cache.getOrLoad(key, () => versions.get(key), { tags: [tagOf(key)] })),
         );
         assertEquals(values, [...versions.values()], `Seed ${seed}`);
-      }
+      };
 
       const writes = [
         [KEYS, (cache) => cache.clear()],
@@ -126,8 +127,9 @@ for (const policy of POLICIES) {
   });
 }
 
-test("A burst of 20,000 loads reaches Redis a part at a time", async () => {
+test("A burst of loads reaches Redis a part at a time", async () => {
   await using rig = await startRig();
+  const count = IS_SOAK ? 20_000 : 2_000;
   let [running, most] = [0, 0];
   const command = (...words) => {
     most = Math.max(most, ++running);
@@ -137,7 +139,7 @@ test("A burst of 20,000 loads reaches Redis a part at a time", async () => {
 
   // No time passes for the cache, so a busy machine does not look like a stalled store.
   using _ = stub(callerClock, "every", () => ({ cancel() {} }));
-  await Promise.all(Array.from({ length: 20_000 }, (_, key) => cache.getOrLoad(key, () => key)));
-  assertEquals(await rig.redis.dbsize(), 20_001);
+  await Promise.all(Array.from({ length: count }, (_, key) => cache.getOrLoad(key, () => key)));
+  assertEquals(await rig.redis.dbsize(), count + 1);
   assert(most < 1_000, `${most} commands at once`);
 });
