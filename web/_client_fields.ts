@@ -36,9 +36,10 @@ export function toFields(members: Readonly<Record<string, unknown>>, isForm: boo
   const isAmbiguous = (value: unknown) =>
     value === "" || isForm && typeof value === "string" && value.includes("\r");
 
-  function add(name: string, value: unknown): void {
+  /** `sentName` lacks the position of an item in a list of scalars, whose name is repeated. */
+  function add(name: string, value: unknown, sentName = name): void {
     if (!isStructure(value)) {
-      fields.push([name, isForm && value instanceof Blob ? value : textOf(name, value)]);
+      fields.push([sentName, isForm && value instanceof Blob ? value : textOf(name, value)]);
       if (isAmbiguous(value)) exact.push([name, value]);
       return;
     }
@@ -50,10 +51,10 @@ export function toFields(members: Readonly<Record<string, unknown>>, isForm: boo
     const parts = Object.entries(value ?? {}).filter(([, part]) => part !== undefined);
     if (parts.length === 0) exact.push([name, value]);
 
-    const repeatsName = isList && !value.some((item) => isStructure(item) || isAmbiguous(item));
+    const repeatsName = isList && value.every((item) => item === null || !isStructure(item));
     for (const [key, part] of parts) {
       if (!NESTED_KEY.test(key)) throw new TypeError(`Cannot send "${name}" with the key "${key}"`);
-      add(repeatsName ? name : `${name}[${key}]`, part);
+      add(`${name}[${key}]`, part, repeatsName ? name : undefined);
     }
   }
 

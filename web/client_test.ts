@@ -114,3 +114,20 @@ Deno.test("`client()` refuses an optional parameter after one that is left out",
     "month is given without year",
   );
 });
+
+Deno.test("A handler without a schema sees only the fields that `client()` was given", async () => {
+  const given = { q: "", none: null, tags: ["a", null, ""] };
+  const lists = { q: [""], tags: ["a", ""] };
+  const cases = [
+    ["query()", (c) => c.req.query(), { q: "", tags: "a" }],
+    ["queries()", (c) => c.req.queries(), lists],
+    ["parseBody()", (c) => c.req.parseBody({ all: true }), { ...lists, q: "" }],
+    ["formData()", async (c) => [...(await c.req.formData()).keys()], ["q", "tags", "tags"]],
+  ];
+  for (const [name, read, seen] of cases) {
+    const app = new App().post("/", async (c) => c.json(await read(c)));
+    const api = client("http://localhost", { fetch: (request) => app.request(request) });
+    const response = await api.post("/", { query: given, form: given });
+    assertEquals(await response.json(), seen, name);
+  }
+});

@@ -3,6 +3,7 @@ import {
   App,
   bearerAuth,
   client,
+  except,
   HttpError,
   type Middleware,
   recovery,
@@ -88,4 +89,29 @@ Deno.test("`route()` refuses conflicts, other children, and later changes of the
   assertThrows(() => app.route("/y", child.fetch as never), TypeError, "mount()");
   assertThrows(() => child.get("/b", fail), TypeError, "call route() last");
   assertThrows(() => child.onError(fail), TypeError, "call route() last");
+});
+
+Deno.test("one middleware in several parts on one prefix runs once", async () => {
+  let runs = 0;
+  const count: Middleware = (_c, next) => {
+    runs++;
+    return next();
+  };
+  const open = except(["./login"], count);
+  const parts = [
+    () => new App().use(count),
+    () => new App().use("*", count),
+    () => new App().use(open),
+  ];
+  for (const createPart of parts) {
+    const app = new App();
+    for (const path of ["/a", "/b", "/c"]) {
+      app.route("/api", createPart().get(path, (c) => c.text("")));
+    }
+    for (const path of ["/api/a", "/api/b", "/api/c", "/api/missing"]) {
+      runs = 0;
+      await ask(app, path);
+      assertEquals(runs, 1, path);
+    }
+  }
 });

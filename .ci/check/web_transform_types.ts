@@ -14,3 +14,12 @@ validate(route, (c) => c.json({ price: 5 }, 201));
 // A codec is encoded, so the handler returns its output.
 declare const encoded: typeof priced & { def: { reverseTransform: unknown } };
 validate({ responses: { 200: encoded } }, (c) => c.json({ price: "$5" }));
+
+// A library's schema for a text refuses a `Date`, at any depth.
+declare const dated: StandardSchema<{ at: string; all?: { at: string | null }[] }>;
+const timed = { responses: { 200: dated } };
+validate(timed, (c) => c.json({ at: new Date().toISOString() }));
+// @ts-expect-error: the schema would refuse it
+validate(timed, (c) => c.json({ at: new Date() }));
+// @ts-expect-error: the schema would refuse it
+validate(timed, async (c) => c.json({ at: await "", all: [{ at: new Date() }] }, 200));

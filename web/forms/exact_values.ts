@@ -4,3 +4,8 @@
  * the name of each such field.
  */
 export const EXACT_VALUES = "_exact";
+
+/** Whether a field is the typed client's, which handlers do not see. */
+export function isExactField([name, value]: readonly [string, unknown]): boolean {
+  return name === EXACT_VALUES && typeof value === "string" && value.startsWith('{"');
+}

@@ -16,6 +16,8 @@ import { ANY, has, type Input, inputsAt, lazyShape, type Shape } from "./_shape.
 import { EXACT_VALUES } from "./exact_values.ts";
 import { FieldNode, keysOf, SHOWN_FIELDS } from "./field_names.ts";
 
+const POSITION = /\[\d+\]$/;
+
 /** The ORM's schemas say this of their columns, since JSON Schema cannot. */
 interface RowSchema {
   readonly "~columns"?: {
@@ -106,6 +108,23 @@ function readExact(fields: readonly Field[], omitEmpty: boolean): [string, unkno
   return Object.entries(values).filter(([, value]) => !omitEmpty || value !== "");
 }
 
+/** Numbers the repeated fields of each list that has an exact item. A `null` has no field. */
+function numberItems(fields: readonly Field[], exact: [string, unknown][]): readonly Field[] {
+  if (exact.length === 0) return fields;
+
+  const values = new Map(exact);
+  const items = exact.filter(([name]) => POSITION.test(name));
+  const positions = new Map(items.map(([name]) => [name.replace(POSITION, ""), 0]));
+  return fields.map(([name, value]) => {
+    let position = positions.get(name);
+    if (position === undefined) return [name, value];
+
+    while (values.get(`${name}[${position}]`) === null) position++;
+    positions.set(name, position + 1);
+    return [`${name}[${position}]`, value];
+  });
+}
+
 /** The reader for one validator. A function gets the names and values as they came. */
 export class FieldReader {
   readonly #shape: Shape;
@@ -127,12 +146,14 @@ export class FieldReader {
   async read(fields: readonly Field[], options: ReadingOptions): Promise<ReadFields> {
     // These hidden fields are meant for the framework, unless the schema asks for them.
     const isOurs = (name: string) => has(this.#shape(), "object") && !this.#declares(name);
+    const readsExact = this.#isSchema && !this.#declares(EXACT_VALUES);
+    const exact = readsExact ? readExact(fields, options.omitEmpty) : [];
     const root = FieldNode.of(
-      fields,
+      numberItems(fields, exact),
       (name) => this.#split(name),
       isOurs(SHOWN_FIELDS),
       this.#shape,
-      this.#isSchema && !this.#declares(EXACT_VALUES) ? readExact(fields, options.omitEmpty) : [],
+      exact,
     );
     if (!this.#declares(EXACT_VALUES)) root.children!.delete(EXACT_VALUES);
     // This is not an issue for `onInvalid`, whose page would show the field in a guessed row.

@@ -98,7 +98,7 @@ export function guardQueryValues(record: Record<string, unknown>, url: URL): obj
   for (const [name, text] of url.searchParams) {
     if (!mayBeDamaged(text)) continue;
 
-    const { value } = Object.getOwnPropertyDescriptor(record, name)!;
+    const { value } = Object.getOwnPropertyDescriptor(record, name) ?? {};
     if (value === undefined) continue;
     Object.defineProperty(record, name, {
       get() {

@@ -1,5 +1,6 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions } from "../../_internal/options.ts";
+import { isExactField } from "../forms/exact_values.ts";
 import type { ParseBodyOptions, ParsedBody } from "./app_request.ts";
 import { type Field, fieldsOf } from "./body_readers.ts";
 import { isEmptyInput } from "./empty_input.ts";
@@ -11,7 +12,8 @@ const BODY_RULES = { all: "boolean", dot: "boolean", omitEmpty: "boolean" } as c
 export async function parseBody(request: Request, options: ParseBodyOptions): Promise<ParsedBody> {
   options = checkOptions("parseBody()", options, BODY_RULES);
   if (!FORM_TYPE.test(request.headers.get("content-type") ?? "")) return {};
-  const fields = byName(await fieldsOf(request), options);
+  const sent = (await fieldsOf(request)).filter((field) => !isExactField(field));
+  const fields = byName(sent, options);
   return options.dot ? nested(fields) : fields;
 }
 

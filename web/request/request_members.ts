@@ -7,6 +7,7 @@ import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts"
 import type { Context } from "../context.ts";
 import type { Params } from "../routing/route_tree.ts";
 import { parseBody } from "./parse_body.ts";
+import { isExactField } from "../forms/exact_values.ts";
 import { guardQueryValues, queryFields } from "./charset.ts";
 import { FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers, mixerOf } from "./mix_in.ts";
@@ -53,7 +54,9 @@ export class RequestMembers {
     if (name !== undefined) return this[CONTEXT].query(name);
     const first: Record<string, string> = Object.create(null);
     const { url } = this[CONTEXT];
-    for (const [key, value] of url.searchParams) first[key] ??= value;
+    for (const [key, value] of url.searchParams) {
+      if (!isExactField([key, value])) first[key] ??= value;
+    }
     return guardQueryValues(first, url);
   }
 
@@ -61,7 +64,7 @@ export class RequestMembers {
     const all: Record<string, string[]> = Object.create(null);
     const { url } = this[CONTEXT];
     for (const [key, value] of queryFields(url, (sent) => sent === name)) {
-      (all[key] ??= []).push(value);
+      if (!isExactField([key, value])) (all[key] ??= []).push(value);
     }
     return name === undefined ? guardQueryValues(all, url) : all[name];
   }

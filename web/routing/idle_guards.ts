@@ -1,7 +1,7 @@
 /** Finds guards that can never run before a handler. */
 import type { Middleware } from "../context.ts";
 import { effectsOf } from "../middleware/effects.ts";
-import { type Layer, selectLayers, withAllBelow } from "./layers.ts";
+import { isSameLayer, type Layer, selectLayers, withAllBelow } from "./layers.ts";
 import type { RouteTable, Scope } from "./route_table.ts";
 import { readsRest } from "./wildcard_path.ts";
 
@@ -59,7 +59,7 @@ function checkLogin(login: Layer, { router: { routes }, layers }: RouteTable): v
   const specific = matching.filter(({ pattern }) => pattern !== "/*" || scope.pattern === "/*");
   const judged = specific.length > 0 ? specific : matching;
   const isCovered = judged.some(({ value: { parts } }) =>
-    selectLayers(layers, parts.inherited, parts.position).includes(login)
+    selectLayers(layers, parts.inherited, parts.position).some((layer) => isSameLayer(layer, login))
   );
   if (isCovered) return;
 

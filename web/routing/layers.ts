@@ -34,7 +34,7 @@ export interface Layer extends Registration {
 /** Appends a registration to the list of an application. */
 export function addLayer(layers: Layer[], registration: Registration): Layer {
   const { method, kind, inner } = registration;
-  const pattern = kind === "route" ? registration.pattern : withAllBelow(registration.pattern);
+  const pattern = findCoveredPattern(registration);
   const placed = atPattern(inner, registration.pattern);
   const isEverywhere = kind === "plain" && pattern === "/*";
   // Only a wildcard that the program wrote may stand for the root of `staticFiles()`.
@@ -72,10 +72,26 @@ export function selectLayers(
     const covers = layer.reach === "all" || (layer.reach === "later" && layer.order < position);
     if (!covers || inherited.includes(layer.source ?? layer)) continue;
 
+    // Several parts on one prefix may share a middleware. It runs once, at its first position.
+    const same = selected.findIndex((other) => isSameLayer(other, layer));
+    const isBehind = selected.slice(0, same + 1).every(({ order }) => order < layer.order);
+    if (same >= 0 && isBehind) continue;
+    const [added = layer] = same < 0 ? [] : selected.splice(same, 1);
+
     const index = selected.findIndex(({ order }) => order > layer.order);
-    selected.splice(index < 0 ? selected.length : index, 0, layer);
+    selected.splice(index < 0 ? selected.length : index, 0, added);
   }
   return selected;
+}
+
+/** Whether two layers run one function for the same requests. */
+export function isSameLayer(first: Layer, second: Layer): boolean {
+  return first.inner === second.inner && first.method === second.method &&
+    findCoveredPattern(first) === findCoveredPattern(second);
+}
+
+function findCoveredPattern({ kind, pattern }: Registration): string {
+  return kind === "route" ? pattern : withAllBelow(pattern);
 }
 
 /** Limits a middleware to a scope. With `passesRest`, it may ask what the wildcard took. */

@@ -1,4 +1,5 @@
 /** The other forms that middleware takes when `group()` or `route()` puts it below a prefix. */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { Middleware } from "../context.ts";
 
 /**
@@ -12,7 +13,10 @@ export function withPrefixedForm<Given extends object>(
   middleware: Given,
   make: (prefix: string) => Given,
 ): Given {
-  return Object.assign(middleware, { "~prefixed": make });
+  // Parts on one prefix get the same form, so that it runs once.
+  const forms = new Map<string, Given>();
+  const formAt = (prefix: string) => getOrInsert(forms, prefix, () => make(prefix));
+  return Object.assign(middleware, { "~prefixed": formAt });
 }
 
 /** Whether a middleware has another form below a prefix. */

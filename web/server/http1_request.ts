@@ -8,6 +8,7 @@
  * content is JSON. The platform's own requests throw at the second reading.
  */
 import { concat } from "@std/bytes";
+import { isExactField } from "../forms/exact_values.ts";
 import { GIVEN } from "../request/request_origin.ts";
 import {
   DEFAULT_MULTIPART_LIMITS,
@@ -250,7 +251,7 @@ export class LazyRequest {
   }
 
   formData(): Promise<FormData> {
-    return this[FIELDS]().then(toFormData);
+    return this[FIELDS]().then((sent) => toFormData(sent.filter((field) => !isExactField(field))));
   }
 
   [FIELDS](): Promise<readonly Field[]> {

@@ -8,6 +8,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { SchemaIssue, StandardSchema } from "../../_internal/standard_schema.ts";
+import { withOptionalMarks } from "./_optional_marks.ts";
 import { jsonSchemaOf } from "./json_schema_of.ts";
 import type { LibraryFeatures } from "./library_features.ts";
 
@@ -43,8 +44,9 @@ const SIDES = ["input", "output"] as const;
 /** @throws {TypeError} With the end of a sentence, if the schema cannot be used for a response. */
 export function planResponse(schema: StandardSchema, features: LibraryFeatures): LibraryPlan {
   if (STRIPPING_VENDORS.includes(schema["~standard"].vendor)) {
-    const validator = features.hasCodec ? createEncoder(schema as ZodSchema, features) : schema;
     const marking = readMarks(schema, features);
+    const relaxed = marking.length > 0 && "def" in schema ? withOptionalMarks(schema) : schema;
+    const validator = features.hasCodec ? createEncoder(relaxed as ZodSchema, features) : relaxed;
     return { validator, isPlain: features.isPlain, declared: undefined, marking };
   }
 

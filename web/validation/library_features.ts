@@ -26,7 +26,7 @@ interface WithRegistry {
 }
 
 /** The properties that hold a schema or a list of schemas, in either library. */
-const CHILDREN = [
+export const CHILDREN: readonly string[] = [
   ...["element", "item", "items", "rest", "catchall", "key", "keyType", "value", "valueType"],
   ...["options", "left", "right", "in", "out", "pipe", "innerType", "wrapped"],
 ];

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { type } from "npm:arktype@3.0.7";
 import * as S from "npm:effect@4.2.3/Schema";
 import * as v from "npm:valibot@1.6.0";
@@ -137,6 +137,7 @@ Deno.test("A value of the typed client arrives as it was given", async () => {
     ["an empty string", z.string().nullable(), ""],
     ["a list with null", z.array(z.number().nullable()), [1, null, 3]],
     ["an empty list", z.array(z.string()).default(["a"]), []],
+    ["a list with empty items", z.array(z.string().nullable()), [null, "a", "", null, "b"]],
     ["an object", z.object({ status: z.string() }).optional(), { status: "open" }],
     ["rows", z.array(z.object({ note: z.string() })), [{ note: "a\r\nb" }, { note: "" }]],
     ["a date", z.date(), new Date(0)],
@@ -183,4 +184,84 @@ Deno.test("A body with the issues of 40,000 rows gets a 400", async () => {
   const app = new App().post("/", validate({ json }, (c) => c.text("")));
   const body = JSON.stringify({ rows: Array(40_000).fill({}) });
   assertEquals((await app.request("/", { method: "POST", body })).status, 400);
+});
+
+class Account {
+  name = "Ada";
+  hash = "secret";
+  toJSON() {
+    return { name: this.name };
+  }
+}
+
+class Post {
+  #author = new Account();
+  get author() {
+    return this.#author;
+  }
+}
+
+Deno.test("A response's schema gets the result of `toJSON()`", async () => {
+  const loose = z.looseObject({ name: z.string() });
+  const url = new URL("http://a.test/");
+  const host = z.instanceof(URL).transform((url) => url.host);
+  const link = z.codec(z.string(), z.instanceof(URL), {
+    decode: (text) => new URL(text),
+    encode: (url) => url.host,
+  });
+  const cyclic = { author: new Account() };
+  cyclic.self = cyclic;
+  const cases = [
+    ["zod's loose object", loose, new Account(), ADA],
+    ["a nested one", z.object({ all: z.array(loose) }), { all: [new Account()] }, { all: [ADA] }],
+    ["Valibot's", v.looseObject({ name: v.string() }), new Account(), ADA],
+    ["an optional property", loose.extend({ hash: z.string().optional() }), new Account(), ADA],
+    ["ArkType's", type({ name: "string", "hash?": "string" }), new Account(), ADA],
+    ["a hidden required property", z.object({ hash: z.string() }), new Account(), 500],
+    ["a getter's row", z.object({ author: loose }), new Post(), { author: ADA }],
+    ["ArkType's getter", type({ author: { name: "string.trim" } }), new Post(), { author: ADA }],
+    ["an undeclared cycle", z.object({ author: loose }), cyclic, { author: ADA }],
+    ["an added property", loose, { toJSON: () => ADA }, ADA],
+    ["a text", z.object({ url: z.string() }), { url }, { url: url.href }],
+    ["a declared class", z.object({ url: host }), { url }, { url: "a.test" }],
+    ["a codec's class", z.object({ url: link }), { url }, { url: "a.test" }],
+    ["a date", z.array(z.date()), [new Date(0)], ["1970-01-01T00:00:00.000Z"]],
+  ];
+  for (const [name, schema, value, sent] of cases) {
+    assertEquals(await send(schema, value), sent, name);
+  }
+});
+
+Deno.test("A row may lack a required `writeOnly` property of zod", async () => {
+  const password = z.string().min(8).meta({ writeOnly: true });
+  const user = z.object({ name: z.string(), password });
+  const tree = z.object({ password, all: z.lazy(() => z.array(tree)) });
+  const tagged = z.discriminatedUnion("name", [user.extend({ name: z.literal("Ada") })]);
+  const views = z.union([user.extend({ hash: z.string() }), z.object({ name: z.string() })]);
+  const cases = [
+    ["an object", user, ROW, ADA],
+    ["a row that has it", user, { ...ROW, password: "12345678" }, ADA],
+    ["a nested list", z.object({ all: z.array(user.nullable()) }), { all: [ROW] }, { all: [ADA] }],
+    ["a nullable one", user.extend({ password: password.nullable() }), ROW, ADA],
+    ["a transform", user.transform(() => ({ name: "***" })), ROW, { name: "***" }],
+    ["a recursive schema", tree, { all: [{ all: [] }] }, { all: [{ all: [] }] }],
+    ["a discriminated union", tagged, ROW, ADA],
+    ["a union", z.union([z.string(), user]), ROW, ADA],
+    ["an alternative that fits as it is", views, ROW, ADA],
+    ["another missing property", user, {}, 500],
+  ];
+  for (const [name, schema, value, sent] of cases) {
+    assertEquals(await send(schema, value), sent, name);
+  }
+});
+
+Deno.test("The error for a `Date` in place of a text names its path and the remedy", async () => {
+  for (const at of [z.string(), z.iso.datetime()]) {
+    let logged;
+    const responses = { 200: z.array(z.object({ at })) };
+    await new App({ logError: (error) => logged = error })
+      .get("/", validate({ responses }, (c) => c.json([{ at: new Date(0) }])))
+      .request("/");
+    assertMatch(logged.message, /at "0\.at".*toISOString\(\)/);
+  }
 });
