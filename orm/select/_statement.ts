@@ -368,13 +368,14 @@ export function statementOf(
     if (operator === "INTERSECT" && index > 0) {
       body = [sql`SELECT * FROM (${join(body, " ")}) AS ${identifier("compound")}`];
     }
-    body.push(
-      new Sql([
-        `${operator} `,
-        ...sql`SELECT * FROM (${other}) AS ${identifier("other")}`
-          .chunks,
-      ]),
-    );
+    // PostgreSQL makes the constants of a subquery text, but needs one around a lock. A view keeps
+    // the SQL that its migrations have stored.
+    const isSubquery = state.executor === DETACHED || !operand.state || operand.state.lock ||
+      state.executor.dialect.name === "sqlite";
+    const rows = isSubquery
+      ? sql`SELECT * FROM (${other}) AS ${identifier("other")}`
+      : sql`(${other})`;
+    body.push(clause(`${operator} `, rows));
   }
   parts.push(...body);
 
