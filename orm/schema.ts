@@ -5,6 +5,7 @@ import { bounded, DETACHED, type Executor } from "./execution/executor.ts";
 import { fieldsOf } from "./statements/mapper.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "./base/options.ts";
 import { requireRow } from "./statements/outcome.ts";
+import { readTogether } from "./statements/read_together.ts";
 import { type Key, ParentKeys, unmapped } from "./statements/relation_keys.ts";
 import { RelationLink, type Values } from "./statements/relation_link.ts";
 import { pairedInSql } from "./statements/relation_mappings.ts";
@@ -701,19 +702,23 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   ): Promise<void> {
     if (options.computed) await this.#refuseAggregates(session, name, options.computed, values);
     const keys = await this.#takeKeys(session, name, rows, options, areGiven);
-    for (const [key, wanted] of asked(options.with)) {
+    const relations = asked(options.with).map(([key, wanted]) => async () => {
       checkDepth(depth);
       const given = wanted === true ? {} : wanted as AnyOptions;
       const step = { name, relation: key, parent: options, given, depth };
       const groups = await this.#readRelation(session, step, keys.get(key)!, values);
-      attachRows(rows, key, this.#relation(name, key).kind, groups);
-    }
-    for (const [key, wanted] of asked(options.count)) {
+      return () => attachRows(rows, key, this.#relation(name, key).kind, groups);
+    });
+    const counts = asked(options.count).map(([key, wanted]) => async () => {
       const where = wanted === true ? undefined : conditionOf(wanted, "A count");
       const counted = { ...where && { where }, withDeleted: options.withDeleted };
       const { link } = this.#relation(name, key);
-      attachCounts(rows, key, await link.count(session, keys.get(key)!, counted, values));
-    }
+      const totals = await link.count(session, keys.get(key)!, counted, values);
+      return () => attachCounts(rows, key, totals);
+    });
+
+    // The order of a row's properties must not depend on which response comes first.
+    for (const attach of await readTogether(session.dialect, [...relations, ...counts])) attach();
   }
 
   /** The related rows of each parent, with their own relations. */

@@ -5,6 +5,7 @@ import { type Executor, GUARDS } from "../execution/executor.ts";
 import type { PlannedQuery } from "../execution/shortcuts.ts";
 import { inArray } from "../expressions.ts";
 import { bindAll, type Sql } from "../sql.ts";
+import { readTogether } from "../statements/read_together.ts";
 import { identityOfPart, type Row } from "../statements/relation_keys.ts";
 import { MAX_KEYS, totalOf, type Values } from "../statements/relation_link.ts";
 import { isOutOfRange, isPadded, mayCollide } from "../statements/relation_pairing.ts";
@@ -127,44 +128,45 @@ export class PlanRun {
 
   /** Adds the relations and the counts to the rows of a level. */
   async #complete(step: Step, level: Level, parents: Rows, depth: number): Promise<void> {
-    for (let at = 0; at < step.branches.length; at++) {
-      const branch = step.branches[at]!;
-      const below = level.below[at]!;
-      const { route, relation: { kind, required } } = branch;
-      const found = route && this.#follow(branch, route, parents);
-      const related = found instanceof Promise ? await found : found;
+    const reads = step.branches.map((branch, at) => () =>
+      this.#readBranch(step.name, branch, level, level.below[at]!, parents, depth)
+    );
+    const found = await readTogether(this.#session.dialect, reads);
 
-      if (related === undefined) {
-        await this.#completeWithoutPlan(step.name, branch, level, below, parents, depth);
-      } else if (below.isCount) {
-        attachCounts(parents.objects, below.relation, related.groups.map(totalOf));
-      } else {
-        if (required) requireRelated(related.groups, step.name, below.relation);
-        if (below.below.length > 0) await this.#complete(route!.step, below, related, depth + 1);
-        attachRows(parents.objects, below.relation, kind, related.groups);
-      }
+    for (const [at, { relation, isCount }] of level.below.entries()) {
+      const { kind } = step.branches[at]!.relation;
+      if (isCount) attachCounts(parents.objects, relation, found[at] as number[]);
+      else attachRows(parents.objects, relation, kind, found[at] as Row[][]);
     }
   }
 
-  async #completeWithoutPlan(
+  /** Returns each parent's count, or its related rows with their own relations. */
+  async #readBranch(
     name: string,
-    { relation: { kind, link }, keyFields }: Branch,
+    branch: Branch,
     parent: Level,
-    { relation, isCount, options: given, withDeleted }: Level,
-    { cells, objects }: Rows,
+    level: Level,
+    parents: Rows,
     depth: number,
-  ): Promise<void> {
-    const session = this.#session;
-    const keys = link.from.of(keyFields(cells), session.dialect);
-    if (isCount) {
-      const counts = await link.count(session, keys, { ...given, withDeleted }, this.#values);
-      attachCounts(objects, relation, counts);
-      return;
-    }
+  ): Promise<number[] | Row[][]> {
+    const { route, relation: { link, required } } = branch;
+    const { relation, isCount, options: given, withDeleted } = level;
+    const found = route && this.#follow(branch, route, parents);
+    const related = found instanceof Promise ? await found : found;
 
-    const read = { name, relation, parent, given, depth };
-    const groups = await this.#models.readRelation(session, read, keys, this.#values);
-    attachRows(objects, relation, kind, groups);
+    if (related === undefined) {
+      const session = this.#session;
+      const keys = link.from.of(branch.keyFields(parents.cells), session.dialect);
+      if (isCount) return await link.count(session, keys, { ...given, withDeleted }, this.#values);
+
+      const read = { name, relation, parent, given, depth };
+      return await this.#models.readRelation(session, read, keys, this.#values);
+    }
+    if (isCount) return related.groups.map(totalOf);
+
+    if (required) requireRelated(related.groups, name, relation);
+    if (level.below.length > 0) await this.#complete(route!.step, level, related, depth + 1);
+    return related.groups;
   }
 
   /** Finds the rows of a relation; `undefined` if the database has to pair them. */
