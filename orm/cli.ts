@@ -661,6 +661,7 @@ export const COMMANDS: Group<void> = {
       words: [1, 1],
       options: {
         ...SCHEMA_OPTION,
+        "--camel-case": "Write variables and properties in camel case.",
         "--dates": "Read a Date from all of PostgreSQL's timestamps, and from SQLite's integers " +
           "that look like dates.",
         "--guards":
@@ -680,7 +681,13 @@ export const COMMANDS: Group<void> = {
         await using db = openDatabase(words[0]);
         const { dates, guards } = flags;
         const schema = await introspect(db, { values: true, schemas: lists.schema, views: guards });
-        const options = { relations: true, dates, dateFormat, guards };
+        const options = {
+          relations: true,
+          dates,
+          dateFormat,
+          guards,
+          camelCase: flags["camel-case"],
+        };
         console.log(modelSource(schema, { ...options, library: importPathOf("orm") }).trimEnd());
 
         for (const note of modelNotes(schema, options)) {

@@ -135,9 +135,27 @@ export type Include<T extends TableMap, R, K> = {
  * @category Relations
  */
 export type Loaded<T extends TableMap, R, K, O> = K extends string
-  ? O extends { with: infer W }
-    ? ChosenRow<InferSelect<T[K]>, O> & (LoadedRelations<T, R, K, W> | NoneOf<W>)
+  ? O extends { with: infer W } ? WithRelations<
+      ChosenRow<InferSelect<T[K]>, O>,
+      LoadedRelations<T, R, K, W> | NoneOf<W>,
+      keyof RelationsOf<R, K> & keyof T[K]
+    >
   : ChosenRow<InferSelect<T[K]>, O>
+  : never;
+
+/**
+ * A row with its relations. Those named `Shared` replace the column of their name if they are read.
+ *
+ * @internal
+ */
+type WithRelations<Row, Related, Shared> = [Shared] extends [never] ? Row & Related
+  : Related extends unknown ?
+      & Omit<Row, keyof Related>
+      & {
+        [P in keyof Related]: P extends keyof Row
+          ? Exclude<Related[P], undefined> | (undefined extends Related[P] ? Row[P] : never)
+          : Related[P];
+      }
   : never;
 
 /**

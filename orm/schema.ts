@@ -126,7 +126,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
    * Checks and keeps the relations.
    *
    * @throws {DatabaseError} With code `bad_query` if a relation names a table or a property that
-   * does not exist, or has the same name as a column.
+   * does not exist.
    */
   constructor(tables: T, relations: R) {
     this.#tables = new Map(Object.entries(tables));
@@ -134,9 +134,6 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     for (const [name, own] of Object.entries(relations)) {
       const map = new Map<string, Resolved>();
       for (const [key, relation] of Object.entries((own ?? {}) as Record<string, Relation>)) {
-        if (this.#info(name).columns.has(key)) {
-          throw new DatabaseError("bad_query", `Relation ${name}.${key} is called like a column`);
-        }
         map.set(key, { ...relation, link: this.#resolve(name, relation) });
       }
       all.set(name, map);

@@ -13,6 +13,8 @@ export interface ForeignKey {
 export interface RelatedTable {
   readonly variable: string;
   readonly description: TableDescription;
+  /** Returns the property of a column. */
+  readonly propertyOf: (column: string) => string;
   readonly references: readonly ForeignKey[];
   /** The sets of columns in which no two rows agree. */
   readonly uniques: readonly (readonly string[])[];
@@ -39,7 +41,8 @@ function pascalCase(name: string): string {
   return name.replaceAll(/(?:^[_\s-]*|[_\s-]+)(.?)/gu, (_, next: string) => next.toUpperCase());
 }
 
-function camelCase(name: string): string {
+/** `authorId` for `author_id`. */
+export function camelCase(name: string): string {
   return pascalCase(name).replace(/^\p{Lu}+(?!\p{Ll})|^./u, (start) => start.toLowerCase());
 }
 
@@ -72,6 +75,8 @@ function directRelations(child: RelatedTable, key: ForeignKey, parent: RelatedTa
   const isRequired = child.description.columns
     .every(({ name, notNull }) => notNull || !columns.includes(name));
   const isSingle = isUnique(child, columns);
+  const childKeys = columns.map(child.propertyOf);
+  const parentKeys = targets.map(parent.propertyOf);
 
   return [{
     owner: child,
@@ -79,14 +84,14 @@ function directRelations(child: RelatedTable, key: ForeignKey, parent: RelatedTa
     suffix: `By${pascalCase(columns.join("_"))}`,
     builder: "one",
     to: parent,
-    options: { from: columns, to: targets, ...isRequired && { required: true } },
+    options: { from: childKeys, to: parentKeys, ...isRequired && { required: true } },
   }, {
     owner: parent,
     name: isSingle ? singularOf(child) : pluralOf(child),
     suffix: suffixOf(key),
     builder: isSingle ? "one" : "many",
     to: child,
-    options: { from: targets, to: columns },
+    options: { from: parentKeys, to: childKeys },
   }];
 }
 
@@ -108,11 +113,11 @@ function joinRelations(join: RelatedTable, tables: ReadonlyMap<string, RelatedTa
       builder: "manyThrough",
       to: tables.get(far.table)!,
       options: {
-        from: near.targets,
+        from: near.targets.map(tables.get(near.table)!.propertyOf),
         through: join.variable,
-        throughFrom: near.columns,
-        throughTo: far.columns,
-        to: far.targets,
+        throughFrom: near.columns.map(join.propertyOf),
+        throughTo: far.columns.map(join.propertyOf),
+        to: far.targets.map(tables.get(far.table)!.propertyOf),
       },
     }))
   );
@@ -129,7 +134,7 @@ function callSource({ builder, to, options }: Relation): string {
 function tableSource(owner: RelatedTable, relations: readonly Relation[]): string {
   if (relations.length === 0) return "";
 
-  const taken = new Set(owner.description.columns.map(({ name }) => name));
+  const taken = new Set(owner.description.columns.map(({ name }) => owner.propertyOf(name)));
   const lines = relations.map((relation) => {
     // A direct relation keeps its name beside one through a join table.
     const hasRival = relations.some((other) =>

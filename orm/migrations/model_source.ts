@@ -2,6 +2,7 @@ import { CASE_WORDS } from "../expressions/plain_case.ts";
 import { checkOptions, oneOf } from "../../_internal/options.ts";
 import { BAD_QUERY } from "../base/options.ts";
 import {
+  camelCase,
   type ForeignKey,
   propertyKey,
   type RelatedTable,
@@ -46,11 +47,17 @@ export interface ModelSourceOptions {
    * see {@linkcode allowUnguarded}. @default {false}
    */
   guards?: boolean;
+  /**
+   * Writes variables and properties in camel case, such as `createdAt` for `created_at`. Columns
+   * that would get the same property keep their names. @default {false}
+   */
+  camelCase?: boolean;
   /** Where the models import this library from. @default {"@groundwork/std/orm"} */
   library?: string;
 }
 
 const SOURCE_RULES = {
+  camelCase: "boolean",
   guards: "boolean",
   library: "string",
   relations: "boolean",
@@ -79,6 +86,7 @@ function viewsWithColumns({ others }: SchemaDescription): OtherDescription[] {
 /** The names of the tables' variables, each once. */
 function variablesOf(
   schema: SchemaDescription,
+  choices: ModelSourceOptions,
   reserved: readonly string[],
 ): ReadonlyMap<string, string> {
   const result = new Map<string, string>();
@@ -89,7 +97,8 @@ function variablesOf(
       ...viewsWithColumns(schema).map(({ table }) => table),
     ]
   ) {
-    const word = name.replaceAll(/[^\w$]+(\w?)/g, (_, next: string) => next.toUpperCase());
+    const word = (choices.camelCase ? camelCase(name) : name)
+      .replaceAll(/[^\w$]+(\w?)/g, (_, next: string) => next.toUpperCase());
     let variable = /^[A-Za-z_$]/.test(word) ? word : `_${word}`;
     if (used.has(variable)) variable += "Table";
     while (used.has(variable)) variable += "_";
@@ -97,6 +106,25 @@ function variablesOf(
     result.set(name, variable);
   }
   return result;
+}
+
+/** Returns the property of one of the columns of a table or a view. */
+function findProperty(
+  name: string,
+  { columns = [] }: { readonly columns?: readonly { readonly name: string }[] | undefined },
+  choices: ModelSourceOptions,
+): string {
+  if (!choices.camelCase) return name;
+
+  const property = camelCase(name);
+  const isShared = columns.some((other) =>
+    other.name !== name && camelCase(other.name) === property
+  );
+  return isShared || property === "" ? name : property;
+}
+
+function namedSource(name: string, property: string): string {
+  return name === property ? "" : `.named(${JSON.stringify(name)})`;
 }
 
 /** A foreign key with its options. */
@@ -328,8 +356,9 @@ function plainIndexes(table: TableDescription): PlainIndex[] {
 function indexSource(
   { name, columns, isUnique, condition }: PlainIndex,
   schema: SchemaDescription,
+  reference: (column: string) => string,
 ): string {
-  const list = columns.map((column) => `t[${JSON.stringify(column)}]`).join(", ");
+  const list = columns.map(reference).join(", ");
   const unique = isUnique ? ", unique: true" : "";
   const where = condition === undefined ? "" : `, where: ${sqlSource(condition, schema)}`;
   return `{ name: ${JSON.stringify(name)}, columns: [${list}]${unique}${where} }`;
@@ -388,7 +417,7 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
   const views = viewsWithColumns(schema);
   const guards = choices.guards ? guardOptions(schema) : new Map<string, string[]>();
   const markCrossing = guards.size > 0 ? crossingMarker(schema) : undefined;
-  const variables = variablesOf(schema, [
+  const variables = variablesOf(schema, choices, [
     ...choices.relations ? RELATION_NAMES : [],
     ...choices.guards ? ["policy"] : [],
     ...views.length > 0 ? ["view"] : [],
@@ -398,9 +427,11 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
   for (const [tableKey, table] of schema.tables) {
     const found = (schema.types === undefined ? sqliteFacts : serverFacts)(table, schema);
     const facts = markCrossing?.(tableKey, found) ?? found;
+    const propertyOf = (name: string) => findProperty(name, table, choices);
     related.set(tableKey, {
       variable: variables.get(tableKey)!,
       description: table,
+      propertyOf,
       references: facts.references,
       uniques: uniqueKeys(table, facts),
     });
@@ -410,7 +441,7 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
     );
     const primary = table.columns.filter((column) => column.primaryKey > 0 && !isTemporal)
       .sort((a, b) => a.primaryKey - b.primaryKey);
-    const reference = (name: string) => `t[${JSON.stringify(name)}]`;
+    const reference = (name: string) => `t[${JSON.stringify(propertyOf(name))}]`;
     const list = (columns: readonly string[]) => `[${columns.map(reference).join(", ")}]`;
     const columns = table.columns.map((column) => {
       const source = columnSource(column, table, facts, schema, variables, choices);
@@ -418,7 +449,7 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
       if (source.includes("(sql`")) used.add("sql");
       if (source.includes('(raw("')) used.add("raw");
       if (source.includes("): Column =>")) used.add("type Column");
-      return `  ${propertyKey(column.name)}: ${source},\n`;
+      return `  ${propertyKey(propertyOf(column.name))}: ${source},\n`;
     });
     const options = table.schema === undefined ? [] : [`schema: ${JSON.stringify(table.schema)}`];
     if (primary.length > 0 && primary.every((one) => ownKey(table, one, schema) === undefined)) {
@@ -426,7 +457,7 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
     }
     const uniques = facts.uniques.filter((one) => one.length > 1);
     if (uniques.length > 0) options.push(`uniques: [${uniques.map(list).join(", ")}]`);
-    const indexes = plainIndexes(table).map((index) => indexSource(index, schema));
+    const indexes = plainIndexes(table).map((index) => indexSource(index, schema, reference));
     if (indexes.length > 0) options.push(`indexes: [${indexes.join(", ")}]`);
     if (facts.checks.size > 0) {
       const checks = [...facts.checks].map(([name, sql]) =>
@@ -437,7 +468,9 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
     const keys = facts.references.filter((one) => one !== referenceOf(facts, one.columns[0]!)).map(
       (one) => {
         const there = variables.get(one.table)!;
-        const targets = one.targets.map((name) => `${there}[${JSON.stringify(name)}]`).join(", ");
+        const targets = one.targets.map((name) =>
+          findProperty(name, schema.tables.get(one.table)!, choices)
+        ).map((name) => `${there}[${JSON.stringify(name)}]`).join(", ");
         const how = one.options.length === 0 ? "" : `, options: { ${optionsSource(one.options)} }`;
         return `{ columns: ${list(one.columns)}, references: (): Column[] => [${targets}]${how} }`;
       },
@@ -463,7 +496,8 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
     const lines = columns!.map((column) => {
       const { builder } = postgresType(column.type, schema, choices);
       used.add(builder.slice(0, builder.indexOf("(")));
-      return `  ${propertyKey(column.name)}: ${builder},\n`;
+      const property = findProperty(column.name, { columns }, choices);
+      return `  ${propertyKey(property)}: ${builder}${namedSource(column.name, property)},\n`;
     });
     const listed = [
       ...guards.get(name) ?? [],
@@ -515,7 +549,7 @@ function columnSource(
   const generated = facts.generated.get(column.name);
   const ownKeySource = ownKey(table, column, schema);
   const isSerial = ownKeySource?.includes("serial") ?? false;
-  let source = builder;
+  let source = builder + namedSource(column.name, findProperty(column.name, table, choices));
   if (databaseType !== undefined && !isSerial) {
     source += `.databaseType(${JSON.stringify(databaseType)})`;
   }
@@ -536,6 +570,6 @@ function columnSource(
   if (to === undefined) return source;
   const how = to.options.length === 0 ? "" : `, { ${optionsSource(to.options)} }`;
   return `${source}.references((): Column => ${variables.get(to.table)}[${
-    JSON.stringify(to.targets[0])
+    JSON.stringify(findProperty(to.targets[0]!, schema.tables.get(to.table)!, choices))
   }]${how})`;
 }

@@ -144,11 +144,5 @@ export const cases = onDatabases([
           with: { authorId: { columns: ["name"] } },
         }),
     result: { title: "Machines", authorId: "Alan" },
-    difference: {
-      kind: "open",
-      reason:
-        "A relation cannot have the name of a column, such as `createdBy`. Rename the relation or the column's property.",
-      error: /is called like a column/,
-    },
   },
 ]);
