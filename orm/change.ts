@@ -10,6 +10,13 @@ import {
   readsColumn,
   savedVersion,
 } from "./statements/assignments.ts";
+import {
+  afterCommonTables,
+  cannotCombine,
+  type CommonTables,
+  nameWrite,
+  refuseUnguarded,
+} from "./statements/common_tables.ts";
 import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import { bounded, event, type Executor, GUARDS } from "./execution/executor.ts";
@@ -23,6 +30,7 @@ import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, eq, lt, lte } from "./expressions.ts";
+import type { Subquery } from "./select/row_types.ts";
 import { type CompiledQuery, join, type Sql, sql } from "./sql.ts";
 import { infoOf, sourceSql, type TableBase, type TableInfo } from "./table.ts";
 
@@ -373,9 +381,12 @@ export interface ChangeState {
   readonly fields: SelectionFields | undefined;
   /** Other tables that the conditions and the new values read. */
   readonly sources: readonly TableInfo[];
+  /** The queries of `with()`. */
+  readonly common?: CommonTables | undefined;
 }
 
-const NO_CHANGE: ChangeState = {
+/** An update or a delete without any clause. */
+export const NO_CHANGE: ChangeState = {
   set: {},
   where: undefined,
   all: false,
@@ -484,6 +495,22 @@ export abstract class RowChange<Row> extends Change<Row> {
     });
   }
 
+  /**
+   * Names the rows of `returning()`, so that `with()` can run the write as a part of another
+   * statement. PostgreSQL only. That statement fails with code `bad_query` if it would skip a hook,
+   * a version check or the guard against lost updates.
+   */
+  as<const N extends string>(name: N): Subquery<N, Row> {
+    this.#refuseAll();
+    const [info, state] = [this.#info, this.#state];
+    if ((state.version ?? savedVersion(info, state.set)) !== undefined) {
+      throw cannotCombine(info, "a stale version would go unnoticed");
+    }
+
+    const write = { info, operations: [this.#operation], statement: this.#toSql(state, undefined) };
+    return nameWrite(this.#executor, name, state.fields, write) as Subquery<N, Row>;
+  }
+
   /** Whether it updates a table that its transaction has read, and so may erase another's update. */
   #needsGuard(): boolean {
     return this.#operation === "update" && GUARDS.get(this.#executor)?.hasRead(this.#info) === true;
@@ -517,7 +544,7 @@ export abstract class RowChange<Row> extends Change<Row> {
 
   /** Whether the version among the values is one that a chosen row has not reached yet. */
   async #isAhead(executor: Executor, state: ChangeState, values: NamedValues): Promise<boolean> {
-    if (state.version !== undefined) return false;
+    if (state.version !== undefined || state.common?.hasWrites) return false;
 
     const info = this.#info;
     const isBehind = lt(info.options.version!, savedVersion(info, state.set));
@@ -525,7 +552,8 @@ export abstract class RowChange<Row> extends Change<Row> {
     const query = sql`SELECT 1 FROM ${tables} WHERE ${
       and(...this.#filters(state), isBehind)
     } LIMIT 1`;
-    const [bound] = await bindTemplates([new CheckedTemplate(executor, query)], values);
+    const statement = afterCommonTables(state.common, query);
+    const [bound] = await bindTemplates([new CheckedTemplate(executor, statement)], values);
     return (await executor.execute(bound!, false)).rows.length > 0;
   }
 
@@ -574,6 +602,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     const { fields } = this.#state;
     const selection = fields && layOut(fields);
     const state = isHooked ? { ...this.#state, set: values, where } : this.#state;
+    if (operation === "update" && state.common?.needsClause) refuseUnguarded(executor, info);
     const statement = this.#toSql(state, selection);
     const template = new CheckedTemplate(executor, statement);
     const adapted = template.adapt(template.plain.bind(given));
@@ -675,6 +704,6 @@ export abstract class RowChange<Row> extends Change<Row> {
         : sql` FROM ${join(sources)}${where}`;
     }
     const returning = selection ? sql` RETURNING ${listOf(selection)}` : sql``;
-    return sql`${head}${where}${returning}`;
+    return afterCommonTables(state.common, sql`${head}${where}${returning}`);
   }
 }

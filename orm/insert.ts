@@ -8,6 +8,12 @@ import {
   isSet,
 } from "./statements/assignments.ts";
 import { filledIn, type NamedValues, snapshot } from "./statements/arguments.ts";
+import {
+  afterCommonTables,
+  cannotCombine,
+  type CommonTables,
+  nameWrite,
+} from "./statements/common_tables.ts";
 import { refuseOtherHandles } from "./execution/rights.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import { typed } from "./values/kinds.ts";
@@ -161,7 +167,16 @@ interface InsertState {
   readonly fields: SelectionFields | undefined;
   /** Gives the expression of a column's default, once the dialect has read it. */
   readonly defaultOf?: (column: string) => string;
+  readonly common?: CommonTables | undefined;
 }
+
+/** An insert without any clause. */
+export const NO_INSERT: InsertState = {
+  rows: undefined,
+  query: undefined,
+  conflict: undefined,
+  fields: undefined,
+};
 
 /**
  * The value that an insert would have put into a column, within `onConflict({ set })`.
@@ -205,12 +220,11 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   readonly #state: InsertState;
 
   /** Programs call `db.insert()`. */
-  constructor(executor: Executor, info: TableInfo, state?: InsertState) {
+  constructor(executor: Executor, info: TableInfo, state: InsertState = NO_INSERT) {
     super(info.name, executor);
     this.#executor = executor;
     this.#info = info;
-    this.#state = state ??
-      { rows: undefined, query: undefined, conflict: undefined, fields: undefined };
+    this.#state = state;
   }
 
   #next<R = Row>(change: Partial<InsertState>): Insert<T, R> {
@@ -420,6 +434,30 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return rows ?? [];
   }
 
+  /**
+   * Names the rows of `returning()`, so that `with()` can run the write as a part of another
+   * statement. PostgreSQL only. That statement fails with code `bad_query` if it would skip a hook,
+   * a version check or the guard against lost updates.
+   */
+  as<const N extends string>(name: N): Subquery<N, Row> {
+    const { fields, conflict, common } = this.#state;
+    const rows = this.#rows();
+    const statements = this.#next({ fields: undefined }).#statements(rows);
+    this.#requireOneStatement(statements.length * this.#batches(rows).length);
+
+    const write = {
+      info: this.#info,
+      operations: conflict?.set ? ["insert", "update"] as const : ["insert"] as const,
+      statement: afterCommonTables(common, statements[0]!),
+    };
+    return nameWrite(this.#executor, name, fields, write) as Subquery<N, Row>;
+  }
+
+  /** A write inside `with()` must run exactly once. */
+  #requireOneStatement(count: number): void {
+    if (count !== 1) throw cannotCombine(this.#info, "its rows do not make one statement");
+  }
+
   /** Compiles it for repeated use, with named placeholders open. */
   prepare(): PreparedChange<Row> {
     const { fields, conflict } = this.#state;
@@ -492,8 +530,11 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   }
 
   #templates(rows: readonly Readonly<Record<string, unknown>>[]): CheckedTemplate[] {
-    return this.#statements(rows).map((statement) =>
-      new CheckedTemplate(this.#executor, statement)
+    const { common } = this.#state;
+    const statements = this.#statements(rows);
+    if (common?.hasWrites) this.#requireOneStatement(statements.length);
+    return statements.map((statement) =>
+      new CheckedTemplate(this.#executor, afterCommonTables(common, statement))
     );
   }
 
@@ -506,7 +547,9 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   ): CompiledQuery[] | undefined {
     const info = this.#info;
     const { dialect } = this.#executor;
-    if (this.#state.query !== undefined || rows.length === 0) return undefined;
+    if ((this.#state.query ?? this.#state.common) !== undefined || rows.length === 0) {
+      return undefined;
+    }
     checkReferringKeys(info, rows);
     const tailText = this.#plainTail();
     if (tailText === undefined) return undefined;
@@ -803,7 +846,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       for (const hook of before) await hook({ ...event("insert", info), values });
       rows = values;
     }
-    if (rows.length === 0 && query === undefined) return { changes: 0, rows: [] };
+    const isEmpty = rows.length === 0 && query === undefined;
+    if (isEmpty && !this.#state.common?.hasWrites) return { changes: 0, rows: [] };
 
     const { dialect } = this.#executor;
     const selection = fields && layOut(fields);
@@ -851,6 +895,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
         writes?.set(statement, write!);
       }
     }
+    if (this.#state.common?.hasWrites) this.#requireOneStatement(statements.length);
     const wide = selection?.wide ?? false;
     return await runAll(
       this.#executor,

@@ -13,6 +13,7 @@ import {
   type HookMoment,
 } from "./execution/executor.ts";
 import { refuseOtherHandles, RIGHTS } from "./execution/rights.ts";
+import { defineCommonTables } from "./statements/common_tables.ts";
 import { layOutTable, type SelectionFields } from "./statements/mapper.ts";
 import { MISSING_IN_SESSION } from "./base/missing_members.ts";
 import { withBatchRows } from "./_options.ts";
@@ -23,7 +24,8 @@ import type { Dialect, DriverValue, StoredValueChecks } from "./dialect.ts";
 import type { Actor, DriverResult, StreamQueryOptions } from "./driver.ts";
 import { Delete } from "./delete.ts";
 import { DatabaseError } from "./errors.ts";
-import { Insert } from "./insert.ts";
+import { NO_CHANGE } from "./change.ts";
+import { Insert, NO_INSERT } from "./insert.ts";
 import { rowsByName, type Scope, Select, type StreamOptions } from "./query.ts";
 import { type CompiledQuery, Sql, sql, type StoredColumn } from "./sql.ts";
 import {
@@ -480,7 +482,7 @@ export abstract class Session implements Executor {
   }
 
   /**
-   * Starts a select with common table expressions (`WITH`).
+   * Starts a statement with common table expressions (`WITH`). On PostgreSQL, they may be writes.
    *
    * @example
    * ```ts
@@ -496,10 +498,15 @@ export abstract class Session implements Executor {
    * assertEquals(await db.with(first).select().from(first).find(), [{ id: 1, name: "Ada" }]);
    * ```
    */
-  with(...queries: TableBase[]): { select: Session["select"] } {
-    const common = queries.map((query) => query[TABLE]);
-    const select = (fields?: SelectionFields) => new Select(this, { fields, with: common });
-    return { select: select as Session["select"] };
+  with(...queries: TableBase[]): Pick<Session, "select" | "insert" | "update" | "delete"> {
+    const { executor, tables, common } = defineCommonTables(this, queries);
+    const select = (fields?: SelectionFields) => new Select(executor, { fields, with: tables });
+    return {
+      select: select as Session["select"],
+      insert: (table) => new Insert(executor, infoOf(table), { ...NO_INSERT, common: common() }),
+      update: (table) => new Update(executor, infoOf(table), { ...NO_CHANGE, common: common() }),
+      delete: (table) => new Delete(executor, infoOf(table), { ...NO_CHANGE, common: common() }),
+    };
   }
 
   /**

@@ -323,14 +323,7 @@ export function statementOf(
     : listOf(selection);
 
   const parts: Sql[] = [];
-  if (state.with.length > 0) {
-    const common = state.with.map((info) => {
-      const names = join([...info.columns.keys()].map((key) => identifier(key)));
-      return sql`${identifier(info.alias)} (${names}) AS (${info.source!})`;
-    });
-    const recursive = state.with.some((info) => info.recursive);
-    parts.push(sql`${new Sql([recursive ? "WITH RECURSIVE " : "WITH "])}${join(common)}`);
-  }
+  if (state.with.length > 0) parts.push(withClause(state.with));
 
   const keyword = distinct ? "SELECT DISTINCT " : "SELECT ";
   // Only a select with named fields can be a part of another statement.
@@ -410,6 +403,16 @@ export function statementOf(
   return sql`${result}${
     dialectText((dialect) => dialect.hasRowLocks ? lock.prepare(dialect).text : "")
   }`;
+}
+
+/** The `WITH` clause that defines named queries. */
+export function withClause(tables: readonly TableInfo[]): Sql {
+  const definitions = tables.map((info) => {
+    const names = join([...info.columns.keys()].map((key) => identifier(key)));
+    return sql`${identifier(info.alias)} (${names}) AS (${info.source!})`;
+  });
+  const isRecursive = tables.some((info) => info.recursive);
+  return clause(isRecursive ? "WITH RECURSIVE " : "WITH ", join(definitions));
 }
 
 /** A keyword and what follows it, without the cost of a template. */

@@ -8,13 +8,6 @@ import { likes, posts, products, users } from "./_test_tables.ts";
 export { setUp } from "./_test_databases.ts";
 export { skipReason } from "./_test_postgres.ts";
 
-const NO_WRITE_IN_CTE = {
-  kind: "open",
-  reason:
-    "`with()` takes only selects. Run the write with `returning()` in a transaction, or use raw SQL.",
-  error: /as is not a function/,
-};
-
 export const cases = onDatabases([
   {
     task: "Insert a row and read its defaults",
@@ -218,12 +211,6 @@ export const cases = onDatabases([
         .returning({ id: posts.id }).find();
     },
     result: [3],
-    difference: {
-      kind: "open",
-      reason:
-        "Only a select can follow `with()`. Use the named query as a subquery, without `with()`.",
-      error: /delete is not a function/,
-    },
   },
   {
     task: "Insert inside a CTE",
@@ -242,7 +229,6 @@ export const cases = onDatabases([
       return await db.with(added).select().from(added).find();
     },
     result: [4],
-    difference: NO_WRITE_IN_CTE,
   },
   {
     task: "Update inside a CTE",
@@ -260,7 +246,6 @@ export const cases = onDatabases([
       return await db.with(reset).select().from(reset).find();
     },
     result: ["Notes"],
-    difference: NO_WRITE_IN_CTE,
   },
   {
     task: "Delete inside a CTE",
@@ -276,7 +261,6 @@ export const cases = onDatabases([
       return await db.with(gone).select().from(gone).find();
     },
     result: ["Notes"],
-    difference: NO_WRITE_IN_CTE,
   },
   {
     task: "Merge one table into another",
