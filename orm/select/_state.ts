@@ -29,7 +29,8 @@ export interface SelectState {
   readonly distinctOn: readonly Sql[];
   readonly primary: boolean;
   readonly lock: Sql | undefined;
-  readonly deleted: boolean;
+  /** Whether soft-deleted rows are read, or the aliases of the tables of which they are. */
+  readonly deleted: boolean | readonly string[];
   readonly with: readonly TableInfo[];
   readonly compounds: readonly (SetOperand & { readonly operator: string })[];
 }

@@ -200,8 +200,9 @@ function fromItem(state: SelectState, info: TableInfo, alive: Sql | undefined): 
     : sql`(SELECT * FROM ${renamed} WHERE ${alive}) AS ${name}`;
 }
 
-function aliveCondition(state: SelectState, info: TableInfo): Sql | undefined {
-  const column = state.deleted ? undefined : info.options.softDelete;
+function aliveCondition({ deleted }: SelectState, info: TableInfo): Sql | undefined {
+  const readsDeleted = typeof deleted === "boolean" ? deleted : deleted.includes(info.alias);
+  const column = readsDeleted ? undefined : info.options.softDelete;
   return column && sql`${column} IS NULL`;
 }
 

@@ -19,7 +19,10 @@ import type { CompiledQuery, Sql } from "../sql.ts";
 
 /** A select that is ready to run. */
 export interface Compiled {
-  readonly shape: SelectShape & { readonly where: Sql | undefined; readonly deleted: boolean };
+  readonly shape: SelectShape & {
+    readonly where: Sql | undefined;
+    readonly deleted: boolean | readonly string[];
+  };
   readonly template: CheckedTemplate;
   readonly selection: Selection;
   /** Whether a read replica may serve it. */

@@ -452,7 +452,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   }
 
   /**
-   * Reads rows that were soft-deleted, too.
+   * Reads rows that were soft-deleted, too: of the given tables, or else of all.
    *
    * @example
    * ```ts
@@ -467,9 +467,19 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * assertEquals(await db.select().from(notes).withDeleted().count(), 1);
    * ```
    */
-  withDeleted(): Select<F, S, J> {
+  withDeleted(...tables: TableBase[]): Select<F, S, J> {
     this.#refuseCombined("withDeleted()");
-    return this.#next({ deleted: true });
+    const { deleted, source, joins } = this.#state;
+    const aliases = tables.map((table) => infoOf(table).alias);
+    for (const alias of aliases) {
+      if (alias === source?.alias || joins.some((joined) => joined.source.alias === alias)) {
+        continue;
+      }
+      throw new DatabaseError("bad_query", `Join ${alias} before withDeleted() names it`);
+    }
+
+    const isAll = deleted === true || aliases.length === 0;
+    return this.#next({ deleted: isAll || [...deleted || [], ...aliases] });
   }
 
   /**
