@@ -30,6 +30,8 @@ export interface HookEvent {
   readonly rows: readonly unknown[];
   /** In an `after` hook, the number of rows that were changed or read. */
   readonly changes: number;
+  /** The rows before an update, if a hook of the table asks for them. An upsert has none. */
+  readonly oldRows?: readonly Record<string, unknown>[];
 }
 
 /**
