@@ -19,9 +19,16 @@ import {
 } from "./statements/common_tables.ts";
 import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
-import { bounded, event, type Executor, GUARDS } from "./execution/executor.ts";
+import { bounded, event, type Executor, GUARDS, type HookEvent } from "./execution/executor.ts";
 import { CheckedTemplate } from "./statements/foreign_values.ts";
-import { layOut, listOf, type Selection, type SelectionFields } from "./statements/mapper.ts";
+import { needsOldRows, selectOldRows } from "./statements/old_rows.ts";
+import {
+  layOut,
+  layOutTable,
+  listOf,
+  type Selection,
+  type SelectionFields,
+} from "./statements/mapper.ts";
 import { MISSING_IN_CHANGE } from "./base/missing_members.ts";
 import { type Outcome, requireRow } from "./statements/outcome.ts";
 import { withProperties } from "./statements/violated_rules.ts";
@@ -434,13 +441,13 @@ export abstract class RowChange<Row> extends Change<Row> {
   }
 
   /** Returns a copy with these clauses changed. */
-  protected next(change: Partial<ChangeState>): this {
+  protected next(change: Partial<ChangeState>, executor: Executor = this.#executor): this {
     const Class = this.constructor as new (
       executor: Executor,
       info: TableInfo,
       state: ChangeState,
     ) => this;
-    return new Class(this.#executor, this.#info, Object.assign({ ...this.#state }, change));
+    return new Class(executor, this.#info, Object.assign({ ...this.#state }, change));
   }
 
   /** Returns a copy that reads another table as well. */
@@ -582,10 +589,42 @@ export abstract class RowChange<Row> extends Change<Row> {
     return this.#change({}, options);
   }
 
-  async #change(given: NamedValues, options: DeadlineOptions | undefined): Promise<ChangeResult> {
+  /** Reads the old rows, and runs the update with its hooks, in one transaction. */
+  #changeWithOldRows(executor: Executor, given: NamedValues): Promise<ChangeResult> {
+    const info = this.#info;
+    const { set, where, common } = this.#state;
+    if (common?.hasWrites) throw cannotCombine(info, "its hook would not get the old rows");
+
+    // The caller may change its objects while the transaction begins.
+    const values = snapshot(given);
+    const state = {
+      ...this.#state,
+      set: filledIn(set, values),
+      where: where && snapshotCondition(where),
+    };
+    return executor.atomic(async (inner) => {
+      const select = selectOldRows(inner, info, state, and(sql`TRUE`, ...this.#conditions(state)));
+      const template = new CheckedTemplate(inner, afterCommonTables(common, select));
+      const [query] = await bindTemplates([template], values);
+      const { wide, mapper } = layOutTable(info);
+      const { rows } = await inner.execute(query!, wide);
+      const oldRows = mapper(inner.dialect)(rows) as Record<string, unknown>[];
+      return await this.next(state, inner).#change(values, undefined, { oldRows });
+    });
+  }
+
+  async #change(
+    given: NamedValues,
+    options: DeadlineOptions | undefined,
+    old?: Pick<HookEvent, "oldRows">,
+  ): Promise<ChangeResult> {
     this.#refuseAll();
     const executor = bounded(this.#executor, options);
     const [info, operation] = [this.#info, this.#operation];
+    if (old === undefined && operation === "update" && needsOldRows(executor, info)) {
+      return await this.#changeWithOldRows(executor, given);
+    }
+
     const { dialect } = executor;
     let { set: values, where } = this.#state;
     const isHooked = hasHooks(executor, operation, info);
@@ -596,7 +635,7 @@ export abstract class RowChange<Row> extends Change<Row> {
       where &&= snapshotCondition(where);
     }
     for (const hook of executor.hooks("before", operation, info) ?? []) {
-      await hook({ ...event(operation, info), values: [values] });
+      await hook({ ...event(operation, info), values: [values], ...old });
     }
 
     const { fields } = this.#state;
@@ -631,7 +670,7 @@ export abstract class RowChange<Row> extends Change<Row> {
       rows: selection ? selection.mapper(dialect)(result.rows) : [],
     };
     for (const hook of executor.hooks("after", operation, info) ?? []) {
-      await hook({ ...event(operation, info), values: [values], ...outcome });
+      await hook({ ...event(operation, info), values: [values], ...old, ...outcome });
     }
     return outcome;
   }

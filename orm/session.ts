@@ -15,6 +15,7 @@ import {
 import { refuseOtherHandles, RIGHTS } from "./execution/rights.ts";
 import { defineCommonTables } from "./statements/common_tables.ts";
 import { layOutTable, type SelectionFields } from "./statements/mapper.ts";
+import { OLD_ROW_HOOKS } from "./statements/old_rows.ts";
 import { MISSING_IN_SESSION } from "./base/missing_members.ts";
 import { withBatchRows } from "./_options.ts";
 import { BAD_QUERY } from "./base/options.ts";
@@ -381,9 +382,11 @@ export abstract class Session implements Executor {
     table: TableInfo,
   ): readonly Hook[] | undefined {
     if (this.#hooks.size === 0) return undefined;
-    return this.#hooks.get(hookKey(moment, operation, table))?.map((hook) => (event) =>
-      hook(withSession(event, this))
-    );
+    return this.#hooks.get(hookKey(moment, operation, table))?.map((hook) => {
+      const bound: Hook = (event) => hook(withSession(event, this));
+      if (OLD_ROW_HOOKS.has(hook)) OLD_ROW_HOOKS.add(bound);
+      return bound;
+    });
   }
 
   /**
@@ -422,6 +425,15 @@ export abstract class Session implements Executor {
     table: TableBase,
     // As a plain function type, it would refuse a subclass whose method takes a `Hook`.
     run: ((event: SessionHookEvent) => void | Promise<void>) & CallableFunction,
+    options?: {
+      /**
+       * Gives an update hook the event's `oldRows`. Each update of the table then reads and locks
+       * its rows first, and runs in one transaction with its hooks.
+       *
+       * @default {false}
+       */
+      oldRows?: boolean;
+    },
   ): () => void;
   /** Adds a hook that does not use the event's session. Returns a function that removes it. */
   hook(
@@ -436,6 +448,7 @@ export abstract class Session implements Executor {
     operation: HookEvent["operation"],
     table: TableBase,
     run: (event: SessionHookEvent) => void | Promise<void>,
+    options: { oldRows?: boolean } = {},
   ): () => void {
     if (!/^(?:before|after) (?:select|insert|update|delete)$/.test(`${moment} ${operation}`)) {
       throw new DatabaseError(
@@ -450,6 +463,12 @@ export abstract class Session implements Executor {
       );
     }
     const key = hookKey(moment, operation, infoOf(table));
+    if (checkOptions("hook()", options, { oldRows: "boolean" }, BAD_QUERY).oldRows) {
+      if (operation !== "update") {
+        throw new DatabaseError("bad_query", "Only an update hook can ask for oldRows");
+      }
+      OLD_ROW_HOOKS.add(run as Hook);
+    }
     this.#hooks.set(key, [...this.#hooks.get(key) ?? [], run as Hook]);
     return () => {
       const rest = (this.#hooks.get(key) ?? []).filter((other) => other !== run);
