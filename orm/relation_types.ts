@@ -3,7 +3,7 @@ import type { Order } from "./expressions.ts";
 import type { PageOptions } from "./paging/page.ts";
 import type { ValueOf } from "./query.ts";
 import type { Sql } from "./sql.ts";
-import type { InferSelect, TABLE } from "./table.ts";
+import type { InferSelect, InferUpdate, TABLE, Written } from "./table.ts";
 import type { Relation, TableMap } from "./relations.ts";
 
 /**
@@ -128,6 +128,22 @@ export type Spelt<Given, Known> = [Given] extends [never] ? Given : Known;
 export type Include<T extends TableMap, R, K> = {
   readonly [P in RelationNames<R, K>]?: true | FindOptions<T, R, TargetOf<R, K, P>>;
 };
+
+/**
+ * A row to insert, with the new rows of its relations. Every column is optional, since a relation
+ * may supply it.
+ *
+ * @category Relations
+ */
+export type NestedRow<T extends TableMap, R, K extends string> =
+  & Written<InferUpdate<T[K]>, T[K]>
+  & {
+    readonly [P in Exclude<RelationNames<R, K>, keyof T[K]>]?:
+      | (RelationAt<R, K, P> extends Relation<infer To, infer Kind>
+        ? Kind extends "many" ? readonly NestedRow<T, R, To>[] : NestedRow<T, R, To> | null
+        : never)
+      | undefined;
+  };
 
 /**
  * A row with the relations that were asked for.

@@ -3,6 +3,7 @@ import { conditionOf, refuseExtra } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import { bounded, DETACHED, type Executor } from "./execution/executor.ts";
 import { fieldsOf } from "./statements/mapper.ts";
+import { NestedInsert } from "./statements/nested_insert.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "./base/options.ts";
 import { requireRow } from "./statements/outcome.ts";
 import { readTogether } from "./statements/read_together.ts";
@@ -36,6 +37,7 @@ import type {
   Include,
   Loaded,
   LoadedRelations,
+  NestedRow,
   PrepareFindOptions,
   RelationNames,
   Spelt,
@@ -564,6 +566,43 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     session = bounded(session, deadline);
     await this.#join(session, name, relation, parent, options === undefined ? true : options);
     return parent[relation] as LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P];
+  }
+
+  /**
+   * Inserts a row and the new rows of its relations in one transaction, and fills in the keys
+   * between them. Returns the row without its relations. A name that a column and a relation share
+   * means the column.
+   *
+   * @example
+   * ```ts
+   * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   *
+   * const boss = await schema.insert(db, "people", { staff: [{ id: 7 }] });
+   * assertEquals(await schema.related(db, "people", boss, "staff"), [{ id: 7, bossId: 1 }]);
+   * ```
+   */
+  insert<K extends keyof T & string>(
+    session: Executor,
+    name: K,
+    row: NestedRow<T, R, K>,
+    deadline?: DeadlineOptions,
+  ): Promise<InferSelect<T[K]>> {
+    const models = {
+      info: (table: string) => this.#info(table),
+      relation: (table: string, key: string) => this.#relations.get(table)?.get(key),
+    };
+    return session.atomic(async (inner) => {
+      const [stored] = await new NestedInsert(models, inner).insert(name, [row as AnyRow], 1);
+      return stored as InferSelect<T[K]>;
+    }, deadline);
   }
 
   /** Puts a row into the batch that is read next. */
