@@ -29,7 +29,7 @@ function refersToTarget(info: TableInfo, { kind, from }: Relation, target: Table
 
   // The rows share their primary key, so only a foreign key tells which depends on the other.
   const referenced = [
-    ...keys.map((key) => info.columns.get(key)!.definition.references?.column()),
+    ...keys.map((key) => info.columns.get(key)!.definition.references?.()),
     ...(info.options.foreignKeys ?? [])
       .filter(({ columns }) => columns.every(({ key }) => keys.includes(key)))
       .flatMap(({ references }) => references()),
