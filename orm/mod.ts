@@ -240,6 +240,7 @@ export type {
   Include,
   Loaded,
   LoadedRelations,
+  NestedRow,
   PrepareFindOptions,
   RelationAt,
   RelationNames,
