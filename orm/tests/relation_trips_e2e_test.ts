@@ -14,10 +14,11 @@ const schema = new Schema({ nodes }, { nodes: { a: below, b: below, c: below } }
 const leaves = { with: { a: true, b: true, c: true } };
 const tree = { with: { a: leaves, b: leaves, c: leaves }, count: { a: true, b: true } };
 
+// A pool sends the first statement at once, and those that wait for its one connection together.
 const READS = [
-  { name: "find()", read: (db) => schema.find(db, "nodes", tree), trips: 3 },
-  { name: "page()", read: (db) => schema.page(db, "nodes", { ...tree, limit: 5 }), trips: 3 },
-  { name: "load()", read: (db) => schema.load(db, "nodes", [{ id: 1 }], tree.with), trips: 2 },
+  { name: "find()", read: (db) => schema.find(db, "nodes", tree), trips: 5 },
+  { name: "page()", read: (db) => schema.page(db, "nodes", { ...tree, limit: 5 }), trips: 5 },
+  { name: "load()", read: (db) => schema.load(db, "nodes", [{ id: 1 }], tree.with), trips: 4 },
   {
     name: "a transaction, with its commit",
     read: (db) => db.transaction((tx) => schema.find(tx, "nodes", tree)),
@@ -25,20 +26,24 @@ const READS = [
   },
 ];
 
-postgresTest("relations take one round trip for each level", async () => {
-  await using counter = await countTrips(await cluster.createDatabase());
-  using _clock = new StoppedClock();
-  await using db = open(counter.url, { maxConnections: 1 });
-  await db.createTables(nodes);
-  await db.insert(nodes).values([{ up: null }, { up: 1 }, { up: 2 }]).run();
+postgresTest(
+  "the round trips of relations depend on their levels, not on their number",
+  async () => {
+    await using counter = await countTrips(await cluster.createDatabase());
+    using _clock = new StoppedClock();
+    await using db = open(counter.url, { maxConnections: 1 });
+    await db.createTables(nodes);
+    await db.insert(nodes).values([{ up: null }, { up: 1 }, { up: 2 }]).run();
 
-  for (const { name, read, trips } of READS) {
-    await read(db);
-    const before = counter.trips;
-    await read(db);
-    assertEquals(counter.trips - before, trips, name);
-  }
-}, { needsPrivate: true });
+    for (const { name, read, trips } of READS) {
+      await read(db);
+      const before = counter.trips;
+      await read(db);
+      assertEquals(counter.trips - before, trips, name);
+    }
+  },
+  { needsPrivate: true },
+);
 
 postgresTest("a relation's error is not hidden by the statements that it aborts", async () => {
   await using db = open(await cluster.createDatabase());
