@@ -16,7 +16,7 @@ import {
   type CommonTables,
   nameWrite,
   refuseUnguarded,
-} from "./statements/common_tables.ts";
+} from "./select/common_tables.ts";
 import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import { bounded, event, type Executor, GUARDS, type HookEvent } from "./execution/executor.ts";

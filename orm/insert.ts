@@ -13,7 +13,7 @@ import {
   cannotCombine,
   type CommonTables,
   nameWrite,
-} from "./statements/common_tables.ts";
+} from "./select/common_tables.ts";
 import { refuseOtherHandles } from "./execution/rights.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import { typed } from "./values/kinds.ts";

@@ -13,7 +13,7 @@ import {
   type HookMoment,
 } from "./execution/executor.ts";
 import { refuseOtherHandles, RIGHTS } from "./execution/rights.ts";
-import { defineCommonTables } from "./statements/common_tables.ts";
+import { defineCommonTables } from "./select/common_tables.ts";
 import { layOutTable, type SelectionFields } from "./statements/mapper.ts";
 import { OLD_ROW_HOOKS } from "./statements/old_rows.ts";
 import { MISSING_IN_SESSION } from "./base/missing_members.ts";

@@ -2,11 +2,11 @@
 import { DatabaseError } from "../errors.ts";
 import { type Executor, GUARDS } from "../execution/executor.ts";
 import { marked, RIGHTS } from "../execution/rights.ts";
-import { EMPTY } from "../select/_state.ts";
-import { subqueryOf, withClause } from "../select/_statement.ts";
+import { EMPTY } from "./_state.ts";
+import { subqueryOf, withClause } from "./_statement.ts";
 import { join, Sql, sql } from "../sql.ts";
 import { infoOf, makeTable, TABLE, type TableBase, type TableInfo } from "../table.ts";
-import { layOut, type SelectionFields } from "./mapper.ts";
+import { layOut, type SelectionFields } from "../statements/mapper.ts";
 
 /** A write that is a part of another statement. */
 interface InnerWrite {
