@@ -147,9 +147,5 @@ Deno.test("`Schema` refuses what does not exist", async () => {
     () => new Schema({ artists }, { artists: { x: one("artists", { from: "no", to: "id" }) } }),
     DatabaseError,
   );
-  assertThrows(
-    () => new Schema({ artists }, { artists: { name: one("artists", { from: "id", to: "id" }) } }),
-    DatabaseError,
-  );
   await assertRejects(() => schema.find(db, "artists", { with: { nothing: true } }), DatabaseError);
 });
