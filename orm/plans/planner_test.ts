@@ -164,8 +164,11 @@ loggedTest(
         assertEquals(actual, expected, `seed ${seed}, ${way}: ${texts.join("\n")}`);
 
         // Falling back would hide a statement that is written wrongly.
+        // In a transaction, a drawn fault also aborts the statements that were sent with it.
+        const isAborted = way === "transaction" && DRAWN_FAULT.test(actual?.message);
         const failed = [...texts, ...retried].filter((text) =>
-          text.startsWith(FAILED) && !DRAWN_FAULT.test(text)
+          text.startsWith(FAILED) && !DRAWN_FAULT.test(text) &&
+          !(isAborted && text.includes("current transaction is aborted"))
         );
         assertEquals(failed, [], `seed ${seed}`);
 
