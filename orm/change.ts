@@ -10,11 +10,25 @@ import {
   readsColumn,
   savedVersion,
 } from "./statements/assignments.ts";
+import {
+  afterCommonTables,
+  cannotCombine,
+  type CommonTables,
+  nameWrite,
+  refuseUnguarded,
+} from "./select/common_tables.ts";
 import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
-import { bounded, event, type Executor, GUARDS } from "./execution/executor.ts";
+import { bounded, event, type Executor, GUARDS, type HookEvent } from "./execution/executor.ts";
 import { CheckedTemplate } from "./statements/foreign_values.ts";
-import { layOut, listOf, type Selection, type SelectionFields } from "./statements/mapper.ts";
+import { needsOldRows, selectOldRows } from "./statements/old_rows.ts";
+import {
+  layOut,
+  layOutTable,
+  listOf,
+  type Selection,
+  type SelectionFields,
+} from "./statements/mapper.ts";
 import { MISSING_IN_CHANGE } from "./base/missing_members.ts";
 import { type Outcome, requireRow } from "./statements/outcome.ts";
 import { withProperties } from "./statements/violated_rules.ts";
@@ -23,6 +37,7 @@ import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, eq, lt, lte } from "./expressions.ts";
+import type { Subquery } from "./select/row_types.ts";
 import { type CompiledQuery, join, type Sql, sql } from "./sql.ts";
 import { infoOf, sourceSql, type TableBase, type TableInfo } from "./table.ts";
 
@@ -373,9 +388,12 @@ export interface ChangeState {
   readonly fields: SelectionFields | undefined;
   /** Other tables that the conditions and the new values read. */
   readonly sources: readonly TableInfo[];
+  /** The queries of `with()`. */
+  readonly common?: CommonTables | undefined;
 }
 
-const NO_CHANGE: ChangeState = {
+/** An update or a delete without any clause. */
+export const NO_CHANGE: ChangeState = {
   set: {},
   where: undefined,
   all: false,
@@ -423,13 +441,13 @@ export abstract class RowChange<Row> extends Change<Row> {
   }
 
   /** Returns a copy with these clauses changed. */
-  protected next(change: Partial<ChangeState>): this {
+  protected next(change: Partial<ChangeState>, executor: Executor = this.#executor): this {
     const Class = this.constructor as new (
       executor: Executor,
       info: TableInfo,
       state: ChangeState,
     ) => this;
-    return new Class(this.#executor, this.#info, Object.assign({ ...this.#state }, change));
+    return new Class(executor, this.#info, Object.assign({ ...this.#state }, change));
   }
 
   /** Returns a copy that reads another table as well. */
@@ -484,6 +502,22 @@ export abstract class RowChange<Row> extends Change<Row> {
     });
   }
 
+  /**
+   * Names the rows of `returning()`, so that `with()` can run the write as a part of another
+   * statement. PostgreSQL only. That statement fails with code `bad_query` if it would skip a hook,
+   * a version check or the guard against lost updates.
+   */
+  as<const N extends string>(name: N): Subquery<N, Row> {
+    this.#refuseAll();
+    const [info, state] = [this.#info, this.#state];
+    if ((state.version ?? savedVersion(info, state.set)) !== undefined) {
+      throw cannotCombine(info, "a stale version would go unnoticed");
+    }
+
+    const write = { info, operations: [this.#operation], statement: this.#toSql(state, undefined) };
+    return nameWrite(this.#executor, name, state.fields, write) as Subquery<N, Row>;
+  }
+
   /** Whether it updates a table that its transaction has read, and so may erase another's update. */
   #needsGuard(): boolean {
     return this.#operation === "update" && GUARDS.get(this.#executor)?.hasRead(this.#info) === true;
@@ -517,7 +551,7 @@ export abstract class RowChange<Row> extends Change<Row> {
 
   /** Whether the version among the values is one that a chosen row has not reached yet. */
   async #isAhead(executor: Executor, state: ChangeState, values: NamedValues): Promise<boolean> {
-    if (state.version !== undefined) return false;
+    if (state.version !== undefined || state.common?.hasWrites) return false;
 
     const info = this.#info;
     const isBehind = lt(info.options.version!, savedVersion(info, state.set));
@@ -525,7 +559,8 @@ export abstract class RowChange<Row> extends Change<Row> {
     const query = sql`SELECT 1 FROM ${tables} WHERE ${
       and(...this.#filters(state), isBehind)
     } LIMIT 1`;
-    const [bound] = await bindTemplates([new CheckedTemplate(executor, query)], values);
+    const statement = afterCommonTables(state.common, query);
+    const [bound] = await bindTemplates([new CheckedTemplate(executor, statement)], values);
     return (await executor.execute(bound!, false)).rows.length > 0;
   }
 
@@ -554,10 +589,42 @@ export abstract class RowChange<Row> extends Change<Row> {
     return this.#change({}, options);
   }
 
-  async #change(given: NamedValues, options: DeadlineOptions | undefined): Promise<ChangeResult> {
+  /** Reads the old rows, and runs the update with its hooks, in one transaction. */
+  #changeWithOldRows(executor: Executor, given: NamedValues): Promise<ChangeResult> {
+    const info = this.#info;
+    const { set, where, common } = this.#state;
+    if (common?.hasWrites) throw cannotCombine(info, "its hook would not get the old rows");
+
+    // The caller may change its objects while the transaction begins.
+    const values = snapshot(given);
+    const state = {
+      ...this.#state,
+      set: filledIn(set, values),
+      where: where && snapshotCondition(where),
+    };
+    return executor.atomic(async (inner) => {
+      const select = selectOldRows(inner, info, state, and(sql`TRUE`, ...this.#conditions(state)));
+      const template = new CheckedTemplate(inner, afterCommonTables(common, select));
+      const [query] = await bindTemplates([template], values);
+      const { wide, mapper } = layOutTable(info);
+      const { rows } = await inner.execute(query!, wide);
+      const oldRows = mapper(inner.dialect)(rows) as Record<string, unknown>[];
+      return await this.next(state, inner).#change(values, undefined, { oldRows });
+    });
+  }
+
+  async #change(
+    given: NamedValues,
+    options: DeadlineOptions | undefined,
+    old?: Pick<HookEvent, "oldRows">,
+  ): Promise<ChangeResult> {
     this.#refuseAll();
     const executor = bounded(this.#executor, options);
     const [info, operation] = [this.#info, this.#operation];
+    if (old === undefined && operation === "update" && needsOldRows(executor, info)) {
+      return await this.#changeWithOldRows(executor, given);
+    }
+
     const { dialect } = executor;
     let { set: values, where } = this.#state;
     const isHooked = hasHooks(executor, operation, info);
@@ -568,12 +635,13 @@ export abstract class RowChange<Row> extends Change<Row> {
       where &&= snapshotCondition(where);
     }
     for (const hook of executor.hooks("before", operation, info) ?? []) {
-      await hook({ ...event(operation, info), values: [values] });
+      await hook({ ...event(operation, info), values: [values], ...old });
     }
 
     const { fields } = this.#state;
     const selection = fields && layOut(fields);
     const state = isHooked ? { ...this.#state, set: values, where } : this.#state;
+    if (operation === "update" && state.common?.needsClause) refuseUnguarded(executor, info);
     const statement = this.#toSql(state, selection);
     const template = new CheckedTemplate(executor, statement);
     const adapted = template.adapt(template.plain.bind(given));
@@ -602,7 +670,7 @@ export abstract class RowChange<Row> extends Change<Row> {
       rows: selection ? selection.mapper(dialect)(result.rows) : [],
     };
     for (const hook of executor.hooks("after", operation, info) ?? []) {
-      await hook({ ...event(operation, info), values: [values], ...outcome });
+      await hook({ ...event(operation, info), values: [values], ...old, ...outcome });
     }
     return outcome;
   }
@@ -675,6 +743,6 @@ export abstract class RowChange<Row> extends Change<Row> {
         : sql` FROM ${join(sources)}${where}`;
     }
     const returning = selection ? sql` RETURNING ${listOf(selection)}` : sql``;
-    return sql`${head}${where}${returning}`;
+    return afterCommonTables(state.common, sql`${head}${where}${returning}`);
   }
 }

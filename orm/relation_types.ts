@@ -3,7 +3,7 @@ import type { Order } from "./expressions.ts";
 import type { PageOptions } from "./paging/page.ts";
 import type { ValueOf } from "./query.ts";
 import type { Sql } from "./sql.ts";
-import type { InferSelect, TABLE } from "./table.ts";
+import type { InferSelect, InferUpdate, TABLE, Written } from "./table.ts";
 import type { Relation, TableMap } from "./relations.ts";
 
 /**
@@ -130,14 +130,48 @@ export type Include<T extends TableMap, R, K> = {
 };
 
 /**
+ * A row to insert, with the new rows of its relations. Every column is optional, since a relation
+ * may supply it.
+ *
+ * @category Relations
+ */
+export type NestedRow<T extends TableMap, R, K extends string> =
+  & Written<InferUpdate<T[K]>, T[K]>
+  & {
+    readonly [P in Exclude<RelationNames<R, K>, keyof T[K]>]?:
+      | (RelationAt<R, K, P> extends Relation<infer To, infer Kind>
+        ? Kind extends "many" ? readonly NestedRow<T, R, To>[] : NestedRow<T, R, To> | null
+        : never)
+      | undefined;
+  };
+
+/**
  * A row with the relations that were asked for.
  *
  * @category Relations
  */
 export type Loaded<T extends TableMap, R, K, O> = K extends string
-  ? O extends { with: infer W }
-    ? ChosenRow<InferSelect<T[K]>, O> & (LoadedRelations<T, R, K, W> | NoneOf<W>)
+  ? O extends { with: infer W } ? WithRelations<
+      ChosenRow<InferSelect<T[K]>, O>,
+      LoadedRelations<T, R, K, W> | NoneOf<W>,
+      keyof RelationsOf<R, K> & keyof T[K]
+    >
   : ChosenRow<InferSelect<T[K]>, O>
+  : never;
+
+/**
+ * A row with its relations. Those named `Shared` replace the column of their name if they are read.
+ *
+ * @internal
+ */
+type WithRelations<Row, Related, Shared> = [Shared] extends [never] ? Row & Related
+  : Related extends unknown ?
+      & Omit<Row, keyof Related>
+      & {
+        [P in keyof Related]: P extends keyof Row
+          ? Exclude<Related[P], undefined> | (undefined extends Related[P] ? Row[P] : never)
+          : Related[P];
+      }
   : never;
 
 /**

@@ -3,8 +3,10 @@ import { conditionOf, refuseExtra } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import { bounded, DETACHED, type Executor } from "./execution/executor.ts";
 import { fieldsOf } from "./statements/mapper.ts";
+import { NestedInsert } from "./statements/nested_insert.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "./base/options.ts";
 import { requireRow } from "./statements/outcome.ts";
+import { readTogether } from "./statements/read_together.ts";
 import { type Key, ParentKeys, unmapped } from "./statements/relation_keys.ts";
 import { RelationLink, type Values } from "./statements/relation_link.ts";
 import { pairedInSql } from "./statements/relation_mappings.ts";
@@ -35,6 +37,7 @@ import type {
   Include,
   Loaded,
   LoadedRelations,
+  NestedRow,
   PrepareFindOptions,
   RelationNames,
   Spelt,
@@ -125,7 +128,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
    * Checks and keeps the relations.
    *
    * @throws {DatabaseError} With code `bad_query` if a relation names a table or a property that
-   * does not exist, or has the same name as a column.
+   * does not exist.
    */
   constructor(tables: T, relations: R) {
     this.#tables = new Map(Object.entries(tables));
@@ -133,9 +136,6 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     for (const [name, own] of Object.entries(relations)) {
       const map = new Map<string, Resolved>();
       for (const [key, relation] of Object.entries((own ?? {}) as Record<string, Relation>)) {
-        if (this.#info(name).columns.has(key)) {
-          throw new DatabaseError("bad_query", `Relation ${name}.${key} is called like a column`);
-        }
         map.set(key, { ...relation, link: this.#resolve(name, relation) });
       }
       all.set(name, map);
@@ -568,6 +568,43 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return parent[relation] as LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P];
   }
 
+  /**
+   * Inserts a row and the new rows of its relations in one transaction, and fills in the keys
+   * between them. Returns the row without its relations. A name that a column and a relation share
+   * means the column.
+   *
+   * @example
+   * ```ts
+   * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   *
+   * const boss = await schema.insert(db, "people", { staff: [{ id: 7 }] });
+   * assertEquals(await schema.related(db, "people", boss, "staff"), [{ id: 7, bossId: 1 }]);
+   * ```
+   */
+  insert<K extends keyof T & string>(
+    session: Executor,
+    name: K,
+    row: NestedRow<T, R, K>,
+    deadline?: DeadlineOptions,
+  ): Promise<InferSelect<T[K]>> {
+    const models = {
+      info: (table: string) => this.#info(table),
+      relation: (table: string, key: string) => this.#relations.get(table)?.get(key),
+    };
+    return session.atomic(async (inner) => {
+      const [stored] = await new NestedInsert(models, inner).insert(name, [row as AnyRow], 1);
+      return stored as InferSelect<T[K]>;
+    }, deadline);
+  }
+
   /** Puts a row into the batch that is read next. */
   #join(
     session: Executor,
@@ -701,19 +738,23 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   ): Promise<void> {
     if (options.computed) await this.#refuseAggregates(session, name, options.computed, values);
     const keys = await this.#takeKeys(session, name, rows, options, areGiven);
-    for (const [key, wanted] of asked(options.with)) {
+    const relations = asked(options.with).map(([key, wanted]) => async () => {
       checkDepth(depth);
       const given = wanted === true ? {} : wanted as AnyOptions;
       const step = { name, relation: key, parent: options, given, depth };
       const groups = await this.#readRelation(session, step, keys.get(key)!, values);
-      attachRows(rows, key, this.#relation(name, key).kind, groups);
-    }
-    for (const [key, wanted] of asked(options.count)) {
+      return () => attachRows(rows, key, this.#relation(name, key).kind, groups);
+    });
+    const counts = asked(options.count).map(([key, wanted]) => async () => {
       const where = wanted === true ? undefined : conditionOf(wanted, "A count");
       const counted = { ...where && { where }, withDeleted: options.withDeleted };
       const { link } = this.#relation(name, key);
-      attachCounts(rows, key, await link.count(session, keys.get(key)!, counted, values));
-    }
+      const totals = await link.count(session, keys.get(key)!, counted, values);
+      return () => attachCounts(rows, key, totals);
+    });
+
+    // The order of a row's properties must not depend on which response comes first.
+    for (const attach of await readTogether(session.dialect, [...relations, ...counts])) attach();
   }
 
   /** The related rows of each parent, with their own relations. */

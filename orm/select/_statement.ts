@@ -200,8 +200,9 @@ function fromItem(state: SelectState, info: TableInfo, alive: Sql | undefined): 
     : sql`(SELECT * FROM ${renamed} WHERE ${alive}) AS ${name}`;
 }
 
-function aliveCondition(state: SelectState, info: TableInfo): Sql | undefined {
-  const column = state.deleted ? undefined : info.options.softDelete;
+function aliveCondition({ deleted }: SelectState, info: TableInfo): Sql | undefined {
+  const readsDeleted = typeof deleted === "boolean" ? deleted : deleted.includes(info.alias);
+  const column = readsDeleted ? undefined : info.options.softDelete;
   return column && sql`${column} IS NULL`;
 }
 
@@ -323,14 +324,7 @@ export function statementOf(
     : listOf(selection);
 
   const parts: Sql[] = [];
-  if (state.with.length > 0) {
-    const common = state.with.map((info) => {
-      const names = join([...info.columns.keys()].map((key) => identifier(key)));
-      return sql`${identifier(info.alias)} (${names}) AS (${info.source!})`;
-    });
-    const recursive = state.with.some((info) => info.recursive);
-    parts.push(sql`${new Sql([recursive ? "WITH RECURSIVE " : "WITH "])}${join(common)}`);
-  }
+  if (state.with.length > 0) parts.push(withClause(state.with));
 
   const keyword = distinct ? "SELECT DISTINCT " : "SELECT ";
   // Only a select with named fields can be a part of another statement.
@@ -368,13 +362,14 @@ export function statementOf(
     if (operator === "INTERSECT" && index > 0) {
       body = [sql`SELECT * FROM (${join(body, " ")}) AS ${identifier("compound")}`];
     }
-    body.push(
-      new Sql([
-        `${operator} `,
-        ...sql`SELECT * FROM (${other}) AS ${identifier("other")}`
-          .chunks,
-      ]),
-    );
+    // PostgreSQL makes the constants of a subquery text, but needs one around a lock. A view keeps
+    // the SQL that its migrations have stored.
+    const isSubquery = state.executor === DETACHED || !operand.state || operand.state.lock ||
+      state.executor.dialect.name === "sqlite";
+    const rows = isSubquery
+      ? sql`SELECT * FROM (${other}) AS ${identifier("other")}`
+      : sql`(${other})`;
+    body.push(clause(`${operator} `, rows));
   }
   parts.push(...body);
 
@@ -409,6 +404,16 @@ export function statementOf(
   return sql`${result}${
     dialectText((dialect) => dialect.hasRowLocks ? lock.prepare(dialect).text : "")
   }`;
+}
+
+/** The `WITH` clause that defines named queries. */
+export function withClause(tables: readonly TableInfo[]): Sql {
+  const definitions = tables.map((info) => {
+    const names = join([...info.columns.keys()].map((key) => identifier(key)));
+    return sql`${identifier(info.alias)} (${names}) AS (${info.source!})`;
+  });
+  const isRecursive = tables.some((info) => info.recursive);
+  return clause(isRecursive ? "WITH RECURSIVE " : "WITH ", join(definitions));
 }
 
 /** A keyword and what follows it, without the cost of a template. */
