@@ -6,7 +6,8 @@ import { readColumnArguments } from "./columns/column_arguments.ts";
 import { MISSING_IN_COLUMN } from "./base/missing_members.ts";
 import { REFERENCE_RULES } from "./_options.ts";
 import { BAD_QUERY } from "./base/options.ts";
-import { DECLARED_MAPPINGS } from "./values/mappings.ts";
+import { type MappingOptions, readMapping, scaledColumnCodec } from "./columns/mapping_options.ts";
+import { declaredMapping, type Mapping, withMapping } from "./values/mappings.ts";
 import type { TemporalValue } from "./values/temporal.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import type { ScalarKind, ValueKind } from "./values/value_kind.ts";
@@ -228,10 +229,12 @@ export class ColumnBuilder<
     }
     const each = (convert: Codec["read"]) => (list: unknown[]) =>
       list.map((one) => one === null ? null : convert(one));
+    const listCodec = codec &&
+      withMapping({ read: each(codec.read), write: each(codec.write) }, declaredMapping(codec));
     return this.#with({
       kind: `${kind as Exclude<ScalarKind, "dynamic">}[]`,
       ...(databaseType !== undefined && { databaseType: `${databaseType}[]` }),
-      ...(codec && { codec: { read: each(codec.read), write: each(codec.write) } }),
+      ...(listCodec && { codec: listCodec }),
     });
   }
 
@@ -239,9 +242,8 @@ export class ColumnBuilder<
    * Gives the column a type of the program's, in rows, conditions and defaults:
    * `text().mapped({ read: (text) => new URL(text), write: (url) => url.href })`.
    *
-   * An expression on mapped numbers gives what JavaScript gives on the values that are read, or fails
-   * with `bad_query`. To find out how, it calls `read` and `write` with a few samples. For the stored
-   * values, use {@linkcode Sql.reads}.
+   * The column can be read, written and tested for equality. Order and arithmetic fail with
+   * `bad_query`, unless the options declare them. For the stored values, use {@linkcode Sql.reads}.
    *
    * @example
    * ```ts
@@ -258,19 +260,53 @@ export class ColumnBuilder<
    * assertEquals(note?.url?.protocol, "a:");
    * ```
    */
-  mapped<U>(codec: Codec<U, NonNullable<T>>): ColumnBuilder<U | Extract<T, null>, M, never, Role> {
-    checkOptions("mapped()", arguments[1], {}, BAD_QUERY);
-    const { codec: earlier, default: preset, makeDefault } = this.definition;
+  mapped<U>(
+    codec: Codec<U, NonNullable<T>>,
+    options: MappingOptions = {},
+  ): ColumnBuilder<U | Extract<T, null>, M, never, Role> {
     if (typeof codec?.read !== "function" || typeof codec.write !== "function") {
       throw new DatabaseError("bad_query", "mapped() takes the functions read and write");
     }
-    if ((earlier ?? preset ?? makeDefault) !== undefined) {
-      throw new DatabaseError("bad_query", "mapped() is called once, before any default");
-    }
 
     const bound = { read: codec.read.bind(codec), write: codec.write.bind(codec) };
-    DECLARED_MAPPINGS.set(bound, codec);
-    return this.#with({ codec: bound });
+    return this.#withCodec(bound, { ...readMapping(this.definition.kind, options), source: codec });
+  }
+
+  /**
+   * Stores `scale` times the program's number, such as cents for euros. A column of integers rounds
+   * the product. Conditions and arithmetic are in the program's unit.
+   *
+   * @throws {DatabaseError} With code `bad_query` unless the column has numbers, and the scale is
+   * above 0.
+   *
+   * @example
+   * ```ts
+   * import { integer, memory, sql, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const teas = table("teas", { price: integer().scaled(100) });
+   * await using db = memory();
+   * await db.createTables(teas);
+   * await db.insert(teas).values({ price: 19.99 }).run();
+   *
+   * assertEquals(await db.query(sql`SELECT price FROM teas`), [{ price: 1999 }]);
+   * ```
+   */
+  scaled(scale: number): ColumnBuilder<number | Extract<T, null>, M, never, Role> {
+    const { kind } = this.definition;
+    const mapping = readMapping(kind, { scale: scale ?? NaN });
+    return this.#withCodec(scaledColumnCodec(kind, scale), { ...mapping, isNumber: true });
+  }
+
+  #withCodec<U>(codec: Codec, mapping: Mapping): ColumnBuilder<U, M, never, Role> {
+    const { codec: earlier, default: preset, makeDefault } = this.definition;
+    if ((earlier ?? preset ?? makeDefault) !== undefined) {
+      throw new DatabaseError(
+        "bad_query",
+        "mapped() or scaled() is called once, before any default",
+      );
+    }
+    return this.#with({ codec: withMapping(codec, mapping) });
   }
 
   /**

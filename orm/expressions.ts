@@ -20,11 +20,13 @@ export {
   optionalOr,
   or,
 } from "./expressions/conditions.ts";
+export { greatest, least } from "./expressions/extremes.ts";
 export {
   jsonContains,
   jsonGet,
   jsonHas,
   jsonLength,
+  jsonMerge,
   jsonNumber,
   type JsonStep,
   jsonText,

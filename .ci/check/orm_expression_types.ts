@@ -6,14 +6,21 @@ import {
   coalesce,
   count,
   type Database,
+  dateTrunc,
+  days,
+  daysBetween,
+  divide,
   enumeration,
   eq,
   firstValue,
+  greatest,
   gt,
   inArray,
+  type InferInsert,
   integer,
   isNull,
   like,
+  localDate,
   lower,
   lt,
   multiply,
@@ -26,6 +33,7 @@ import {
   sql,
   sum,
   table,
+  type TableBase,
   text,
   timestamp,
   value,
@@ -125,4 +133,22 @@ export function conditionsAreInterchangeable(name: "gt" | "lt", keys: number[]):
 
 export function genericOperandsPass<T>(column: Sql<T>, given: NonNullable<T>): Sql<boolean> {
   return and(eq(column, given), inArray(column, [given]), gt(coalesce(column, given), given));
+}
+
+export function resultsAreNeverNull(at: Sql<Date>, big: Sql<bigint>, timeZone: string): Sql[] {
+  const month: Sql<Date> = dateTrunc("month", at, { timeZone });
+  const day: Sql<string> = localDate(at, { timeZone });
+  const span: Sql<string> = days(daysBetween(day, "2027-01-01"));
+  const share: Sql<number> = divide(big, 3, { keepFraction: true });
+  const whole: Sql<bigint> = divide(big, 3n, { keepFraction: false });
+  const age: Sql<number> = greatest(users.age, 0);
+  return [month, span, share, whole, age];
+}
+
+export function genericRowsPass<T extends TableBase>(
+  to: Database,
+  into: T,
+  row: InferInsert<T>,
+): void {
+  to.insert(into).values(row);
 }

@@ -8,10 +8,9 @@ import { expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.ts";
 import { difference, EXTREMES, inKind, typed } from "../values/kinds.ts";
 import { comparable, text } from "./operands.ts";
 import { enumerationOf, ranked, unranked } from "../values/enumerations.ts";
-import { lineCodec, mappingOf, scaledCodec } from "../values/mappings.ts";
+import { scaledCodec } from "../values/mappings.ts";
 import {
-  additiveMapping,
-  isReversed,
+  checkOrder,
   markPlain,
   refuseMapped,
   rescaled,
@@ -112,7 +111,8 @@ function aggregate<T>(
  * @category Expressions
  */
 export function sum<T>(expression: Sql<T>): Sql<T | null> {
-  additiveMapping("add up", expressionOf(expression));
+  scaledMapping("add up", expressionOf(expression));
+  checkOrder(expression, "add up");
   if (expression.kind === "time" && expression.codec !== undefined) {
     refuseMapped("add up", expression, "the sum is an interval, which its mapping cannot read");
   }
@@ -140,12 +140,9 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
   // As the callback of `map()`, it gets an index in place of options.
   const isExact = typeof options !== "number" &&
     checkOptions("avg()", options ?? {}, { exact: "boolean" }, BAD_QUERY).exact;
-  const mapping = mappingOf(expressionOf(expression));
+  const mapping = scaledMapping("average", expressionOf(expression));
   const mean = isExact ? exactMean(expression) : aggregate("avg", expression, "real");
   if (mapping === undefined) return mean;
-  if (mapping.line) return new Sql(mean.chunks, mean.kind, lineCodec(mapping, Boolean(isExact)));
-
-  scaledMapping("average", expression);
   if (!isExact) return new Sql(mean.chunks, "real", scaledCodec(mapping.perUnit, "real"));
 
   // FILTER and OVER must follow the aggregate, so it is the terms that are converted.
@@ -168,6 +165,7 @@ const ENCLOSED_CALLS = new WeakMap<Sql, (clause: readonly SqlChunk[]) => Sql>();
 
 /** `min()` or `max()` of the stored values, or of the positions in an enumeration. */
 function extreme<T>(name: "min" | "max", expression: Sql): Sql<T> {
+  checkOrder(expressionOf(expression));
   const enumeration = enumerationOf(expression);
   if (enumeration === undefined) return aggregate(name, expression, expression.kind);
 
@@ -193,7 +191,7 @@ export function withClause<T>(call: Sql<T>, clause: readonly SqlChunk[]): Sql<T>
  * @category Expressions
  */
 export function min<T>(expression: Sql<T>): Sql<T | null> {
-  return extreme(isReversed(expressionOf(expression)) ? "max" : "min", expression);
+  return extreme("min", expression);
 }
 
 /**
@@ -204,7 +202,7 @@ export function min<T>(expression: Sql<T>): Sql<T | null> {
  * @category Expressions
  */
 export function max<T>(expression: Sql<T>): Sql<T | null> {
-  return extreme(isReversed(expressionOf(expression)) ? "min" : "max", expression);
+  return extreme("max", expression);
 }
 
 /**

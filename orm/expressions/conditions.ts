@@ -20,21 +20,22 @@ import {
   asTested,
   dialectCondition,
   enclosed,
+  fromDigits,
   leftSide,
   type Operand,
   operand,
 } from "./operands.ts";
 import type { Given, LiteralOperand, NullableBy } from "./nulls.ts";
-import { isOpenDate, type Rounding, ticksOf } from "../values/mapped_dates.ts";
+import { isOpenBound, type Rounding, ticksOf } from "../values/rounded_bounds.ts";
 import {
+  checkOrder,
   checkSameUnit,
   constantFor,
-  isReversed,
   leftInUnitOf,
   unrounded,
 } from "../values/units.ts";
 
-/** The operators for stored values whose mapping reverses their order. */
+/** The operators for swapped sides. */
 const REVERSED: Readonly<Record<string, string>> = {
   " < ": " > ",
   " <= ": " >= ",
@@ -50,21 +51,28 @@ const ROUNDINGS: Readonly<Record<string, Rounding>> = {
   " >= ": Math.ceil,
 };
 
+function checkOrders(operands: readonly unknown[]): void {
+  for (const given of operands) {
+    const side = given instanceof SqlSource ? onlyFieldOf(given) : given;
+    if (side instanceof Sql) checkOrder(side);
+  }
+}
+
 function compare(given: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
   if (right instanceof Sql && right.codec !== undefined) {
     const isDate = ticksOf(right, constantFor(right, given)) !== undefined;
-    if (isDate || isOpenDate(right, given)) {
+    if (isDate || isOpenBound(right, given)) {
       return compare(right, REVERSED[operator] ?? operator, given, sorts);
     }
   }
-  if ((operator === " = " || operator === " <> ") && isOpenDate(given, right)) {
-    // The bounds are rounded inwards, so the range is empty for a date between two stored values.
+  if ((operator === " = " || operator === " <> ") && isOpenBound(given, right)) {
+    // The bounds are rounded inwards, so the range is empty for a value between two stored values.
     const isSame: Sql<boolean> = between(given, right, right);
     return operator === " = " ? isSame : not(isSame);
   }
 
   const left = leftInUnitOf(expressionOf(given), right);
-  const sign = sorts && isReversed(left) ? REVERSED[operator]! : operator;
+  if (sorts) checkOrders([left, right]);
   const enumeration = sorts ? sharedEnumeration([left, right]) : undefined;
   const key = sorts ? SORT_KEY : keyForEquality(left, [right]);
   const binding = sorts ? BINDING.order : BINDING.equality;
@@ -72,7 +80,7 @@ function compare(given: Sql, operator: string, right: unknown, sorts = false): S
   const round = sorts ? ROUNDINGS[operator] : undefined;
   const second = asOperand(operand(left, right, key, round), binding + 1, "right");
   return new Sql(
-    [...ranked(first, enumeration).chunks, sign, ...ranked(second, enumeration).chunks],
+    [...ranked(first, enumeration).chunks, operator, ...ranked(second, enumeration).chunks],
     "boolean",
   );
 }
@@ -330,7 +338,7 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
     return compare(left, ` ${operator} `, right);
   }
   if (right.length === 0) return new Sql([empty], "boolean");
-  if (right.some((item) => isOpenDate(left, item))) {
+  if (right.some((item) => isOpenBound(left, item))) {
     const isListed: Sql<boolean> = or(...right.map((item) => compare(left, " = ", item)));
     return operator === "IN" ? isListed : not(isListed);
   }
@@ -344,7 +352,9 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
     const list = {
       type: "list",
       target: left,
-      values: left.codec ? right.map((item) => converted(item, left.codec?.write)) : right,
+      values: right.map((item) =>
+        left.codec ? converted(item, left.codec.write) : fromDigits(left, item)
+      ),
       kind: left.kind,
       negated: operator !== "IN",
     } as const;
@@ -377,8 +387,9 @@ export function between<
 ): NullableBy<boolean, Given<L | Low | High>> {
   refuseExtra("between", arguments, 3);
   const tested = leftInUnitOf(leftInUnitOf(expressionOf(left), low), high);
+  checkOrders([tested, low, high]);
   const enumeration = sharedEnumeration([tested, low, high]);
-  const [from, to] = (isReversed(tested) ? [high, low] : [low, high]).map((bound, at) => {
+  const [from, to] = [low, high].map((bound, at) => {
     const limit = operand(tested, bound, SORT_KEY, at === 0 ? Math.ceil : Math.floor);
     return ranked(asOperand(limit, BINDING.order, "right"), enumeration);
   });

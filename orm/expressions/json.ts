@@ -3,7 +3,7 @@ import type { JsonDialect } from "../dialect.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import { Sql, value } from "../sql.ts";
-import { typed } from "../values/kinds.ts";
+import { spelled, typed } from "../values/kinds.ts";
 import { asOperand, asPostgresOperand, BINDING } from "../values/precedence.ts";
 import { text } from "./operands.ts";
 import type { NullableBy } from "./nulls.ts";
@@ -134,4 +134,40 @@ export function jsonContains<L extends Sql, R>(column: L, part: R): NullableBy<b
   const left = asPostgresOperand(typed(column)).chunks;
   const right = asPostgresOperand(value(part, "json")).chunks;
   return new Sql([piece(0), ...left, piece(1), ...right, piece(2)], "boolean");
+}
+
+/**
+ * An object with the members of both, where those of `patch` replace the others. Only the top level
+ * is merged, and a member that is `null` stays. Two arrays are joined. NULL counts as `{}`.
+ *
+ * @example
+ * ```ts
+ * import { json, jsonMerge, memory, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { settings: json<{ theme: string; size: number }>() });
+ * await using db = memory();
+ * await db.createTables(users);
+ * await db.insert(users).values({ settings: { theme: "dark", size: 12 } }).run();
+ *
+ * await db.update(users).set({ settings: jsonMerge(users.settings, { size: 14 }) }).all().run();
+ * assertEquals(await db.select().from(users).first(), { settings: { theme: "dark", size: 14 } });
+ * ```
+ *
+ * @category Expressions
+ */
+export function jsonMerge<T>(
+  column: Sql<T>,
+  patch: NoInfer<Partial<NonNullable<T>>> | Sql,
+): Sql<NonNullable<T>> {
+  const sides = [column, value<unknown>(patch, "json")];
+  if (sides.some(({ kind }) => kind !== "json")) {
+    throw new DatabaseError("bad_query", "jsonMerge() takes columns or expressions of JSON");
+  }
+
+  const spellings = {
+    sqlite: ["json_extract(json_merge(coalesce(", ", '{}'), coalesce(", ", '{}')), '$')"],
+    postgres: ["(coalesce(CAST(", " AS jsonb), '{}') || coalesce(CAST(", " AS jsonb), '{}'))"],
+  };
+  return spelled(spellings, sides.map((side) => typed(side)), "json");
 }

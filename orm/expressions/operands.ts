@@ -1,6 +1,6 @@
 /** Brings the sides of a comparison into the form in which the database compares them. */
 import { isNothing } from "./condition_checks.ts";
-import { isFractionFor } from "../values/integer_sums.ts";
+import { isFractionFor, isInteger } from "../values/integer_sums.ts";
 import type { Dialect } from "../dialect.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
@@ -25,7 +25,7 @@ import {
   withNow,
   withoutSortKey,
 } from "../values/kinds.ts";
-import { dateOperand, type Rounding } from "../values/mapped_dates.ts";
+import { boundOperand, type Rounding } from "../values/rounded_bounds.ts";
 import { isNumberKind } from "../values/mappings.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
 import { exactWrite, inUnitOf, unrounded } from "../values/units.ts";
@@ -54,6 +54,13 @@ export function comparable(
   return keyed(expression, kind, EQUALITY_KEY);
 }
 
+/** The integer for a string of digits, such as an ID from a URL, that meets plain integers. */
+export function fromDigits(left: Sql, given: unknown): unknown {
+  if (typeof given !== "string" || left.codec !== undefined || !isInteger(left)) return given;
+  if (!/^-?\d{1,19}$/.test(given)) return given;
+  return Number.isSafeInteger(Number(given)) ? Number(given) : BigInt(given);
+}
+
 /**
  * The right side of a comparison, in the form in which it compares with `left`. `round` says in
  * which direction a bound may move to a value that `left` can have.
@@ -62,10 +69,12 @@ export function operand(left: Sql, given: unknown, key: Key = EQUALITY_KEY, roun
   if (given === null) {
     throw new DatabaseError("bad_query", "Nothing compares to NULL: use isNull() or isNotNull()");
   }
-  if (typeof given !== "object") return storedOperand(left, unrounded(left, given) ?? given, key);
+  if (typeof given !== "object") {
+    return storedOperand(left, unrounded(left, given) ?? fromDigits(left, given), key);
+  }
 
-  const date = dateOperand(left, given, round);
-  if (date !== undefined) return date;
+  const bound = boundOperand(left, given, round);
+  if (bound !== undefined) return bound;
 
   const right = inUnitOf(left, given, true);
   if (!meetsDecimal(left, right)) return storedOperand(left, right, key);

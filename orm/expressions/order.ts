@@ -3,7 +3,7 @@ import { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { type DialectText, expressionOf, join, raw, Sql } from "../sql.ts";
 import { enumerationOf, ranked } from "../values/enumerations.ts";
-import { isReversed } from "../values/units.ts";
+import { checkOrder } from "../values/units.ts";
 import { keyed, SORT_KEY } from "../values/keys.ts";
 
 /**
@@ -74,12 +74,10 @@ export class Order {
   }
 }
 
-/** The order of the stored values in which those that are read have a direction. */
+/** An order of the stored values, which must be that of the values that are read. */
 function byReadValues(expression: Sql, direction: "ASC" | "DESC"): Order {
-  if (!isReversed(expressionOf(expression))) return new Order(expression, direction);
-  return direction === "ASC"
-    ? new Order(expression, "DESC", "LAST")
-    : new Order(expression, "ASC", "FIRST");
+  checkOrder(expressionOf(expression));
+  return new Order(expression, direction);
 }
 
 /**

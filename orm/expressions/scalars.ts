@@ -7,7 +7,7 @@ import { join, Sql, sql, value, valueFor } from "../sql.ts";
 import { conversionOf, kindOf, NOW, oneOf, typed, withoutSortKey } from "../values/kinds.ts";
 import { type Operand, text } from "./operands.ts";
 import type { Coalesced, Given, LiteralOperand, NullableBy } from "./nulls.ts";
-import { codecAs, isNumberKind, type Mapping, mappingOf, scaledCodec } from "../values/mappings.ts";
+import { isNumberKind, mappingOf, scaledCodec } from "../values/mappings.ts";
 import {
   CHOICES,
   constantIn,
@@ -17,6 +17,13 @@ import {
   scaledMapping,
   unrounded,
 } from "../values/units.ts";
+
+/** A plain value takes the kind of the first operand, unless that would lose its fraction. */
+export function alternativeTo(first: Sql, other: unknown): Sql {
+  return isFractionFor(first, other) || unrounded(first, other)
+    ? value(other)
+    : valueFor(first, other);
+}
 
 /**
  * The first of the values that is not NULL. Its type has `null` if all of them may be NULL.
@@ -40,12 +47,7 @@ export function coalesce<T, E = unknown>(
   ...others: NoInfer<Operand<T>>[]
 ): Coalesced<T, [E]>;
 export function coalesce(expression: Sql, ...others: unknown[]): Sql {
-  // A plain value takes the kind of the first operand, unless that would lose its fraction.
-  const rest = others.map((other) =>
-    isFractionFor(expression, other) || unrounded(expression, other)
-      ? value(other)
-      : valueFor(expression, other)
-  );
+  const rest = others.map((other) => alternativeTo(expression, other));
   const result = oneOf([expression, ...rest], (results) => sql`coalesce(${join(results)})`);
   return result.kind === undefined ? result.reads("text") : result;
 }
@@ -112,8 +114,7 @@ export function cast<T = unknown>(
   kind: ValueKind,
 ): Sql<T> {
   const source = value<unknown>(expression);
-  const mapping = mappingOf(source);
-  if (mapping !== undefined) return castMapped(source, mapping, kind) as Sql<T>;
+  if (mappingOf(source) !== undefined) return castMapped(source, kind) as Sql<T>;
 
   const given = withoutSortKey(typed(showsDigits(kind) ? withAllDigits(source) : source));
   const part = (index: 0 | 1) => text((dialect) => castSpelling(dialect, given, kind)[index]);
@@ -124,13 +125,8 @@ export function cast<T = unknown>(
 }
 
 /** A cast of the program's numbers. */
-function castMapped(source: Sql, mapping: Mapping, kind: ValueKind): Sql {
+function castMapped(source: Sql, kind: ValueKind): Sql {
   const stored = markFraction(new Sql(source.chunks, source.kind), [source]);
-  // The database cannot compute such a mapping, so the stored values must survive the cast.
-  if (mapping.shape === "curved" && mapping.isNumber && kind === "real") {
-    return new Sql(cast(stored, kind).chunks, kind, codecAs(source, kind));
-  }
-
   const { perUnit } = scaledMapping("cast", source)!;
   if (perUnit === 1) return markPlain(cast(stored, kind));
   if (kind === "real") return new Sql(cast(stored, kind).chunks, kind, scaledCodec(perUnit, kind));

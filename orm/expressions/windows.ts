@@ -7,7 +7,7 @@ import { oneOf, typed } from "../values/kinds.ts";
 import { comparable, type Operand, text } from "./operands.ts";
 import { Order, orderList } from "./order.ts";
 import type { NullableBy } from "./nulls.ts";
-import { mappingOf, tidy } from "../values/mappings.ts";
+import { tidy } from "../values/mappings.ts";
 import { markPlain, refuseMapped, scaledMapping, withValuesOf } from "../values/units.ts";
 import { withClause } from "./aggregates.ts";
 
@@ -106,13 +106,11 @@ function frameText({ unit, start, end = "current row", exclude }: WindowFrame): 
 /** A frame whose distances between values are in the stored unit of what the window is sorted by. */
 function storedFrame(frame: WindowFrame, order: Sql | Order | undefined): WindowFrame {
   const key = order instanceof Order ? order.expression : order;
-  if (frame.unit !== "range" || key === undefined || mappingOf(key)?.shift !== undefined) {
-    return frame;
-  }
+  if (frame.unit !== "range" || key === undefined) return frame;
 
   const stored = (given: FrameBound): FrameBound => {
     if (typeof given !== "object") return given;
-    const perUnit = Math.abs(scaledMapping("measure", key)?.perUnit ?? 1);
+    const perUnit = scaledMapping("measure", key)?.perUnit ?? 1;
     if (perUnit === 1) return given;
 
     const distance = tidy(Object.values(given)[0]! * perUnit);

@@ -118,7 +118,7 @@ const grouped: MakeQuery = (db, model, random) => {
   const actual = db.select({
     key: columnOf(t, key),
     documents: countDistinct(t.data),
-    half: divide(coalesce(sum(t.score), 0), 2),
+    half: divide(coalesce(sum(t.score), 0), 2, { keepFraction: false }),
     total: sum(t.price),
     dearest: max(t.price),
     title: min(t.title),

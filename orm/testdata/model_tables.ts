@@ -144,7 +144,8 @@ export class Generator {
       () => strict(column, (value) => value),
       () => strict(add(column, n), (value) => value + n),
       () => strict(subtract(column, n), (value) => value - n),
-      () => strict(divide(column, n), (value) => Math.trunc(value / n) + 0),
+      () =>
+        strict(divide(column, n, { keepFraction: false }), (value) => Math.trunc(value / n) + 0),
       () => ({ sql: coalesce(column, n), of: (row) => row[key] ?? n }),
     ])();
   }

@@ -1,16 +1,16 @@
 // @ts-nocheck: tests need no type annotations
 /** Models whose definitions have a product or a quotient. The JSON beside it has their first migrations. */
 
-const CENTS = { read: (n) => n / 100, write: (n) => Math.round(n * 100) };
-const FIXED = { read: Number, write: (n) => n.toFixed(2) };
-const UNCHANGED = { read: (n) => n, write: (n) => n };
+const CENTS = (column) => column.scaled(100);
+const FIXED = (column) => column.mapped({ read: Number, write: (n) => n.toFixed(2) }, { scale: 1 });
+const UNCHANGED = (column) => column.scaled(1);
 
 /** Makes a function that returns models with each kind of definition. */
-function modelsOf(kind, mapping, calculate) {
+function modelsOf(kind, withUnit, calculate) {
   return (orm) => {
     // SQLite can calculate with decimals only in a check.
     const isDecimal = kind === "numeric";
-    const column = () => (isDecimal ? orm.numeric(12, 2) : orm[kind]()).mapped(mapping);
+    const column = () => withUnit(isDecimal ? orm.numeric(12, 2) : orm[kind]());
     const source = orm.table("items", { x: column(), qty: orm.integer() });
     const isLarge = (t) => orm.gt(calculate(orm, t), 3);
 

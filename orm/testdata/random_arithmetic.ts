@@ -78,7 +78,7 @@ class Arithmetic {
 
   table() {
     const { integer, real, table } = this.#orm;
-    const declare = (column) => this.#orm[column.type]().mapped(numberCodec(column.type, column));
+    const declare = (column) => declareColumn(this.#orm, column);
     const mapped = { a: declare(this.a), b: declare(this.b), target: declare(this.a) };
     return table("amounts", {
       id: integer().primaryKey(),
@@ -230,7 +230,7 @@ class Arithmetic {
     return this.#choices.pick(forms)();
   }
 
-  /** A division. That of two whole numbers drops the remainder, as in SQL, so one has fractions. */
+  /** A division. That of two whole numbers needs an option, so one has fractions. */
   #quotient() {
     const dividend = this.scalar(this.#choices.pick([0, 1]));
     if (this.a.step >= 1 || dividend.text.includes("cast")) return dividend;
@@ -366,6 +366,12 @@ class Arithmetic {
   }
 }
 
+function declareColumn(orm, { type, mapping, scale, declared }) {
+  return scale
+    ? orm[type]().scaled(scale)
+    : orm[type]().mapped(numberCodec(type, mapping), declared);
+}
+
 function programValue({ fromNumber }, number) {
   return number === null || fromNumber === undefined ? number : fromNumber(number);
 }
@@ -420,7 +426,7 @@ export async function checkArithmetic(orm, db, choices) {
   const t = drawer.table();
   const copies = orm.table("copies", {
     id: orm.integer(),
-    target: orm[a.type]().mapped(numberCodec(a.type, a)),
+    target: declareColumn(orm, a),
   });
   const rows = drawer.numbers();
   await db.script("DROP TABLE IF EXISTS amounts; DROP TABLE IF EXISTS copies");

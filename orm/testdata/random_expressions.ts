@@ -66,7 +66,10 @@ const arithmetic = (name) => ({
       return d.call(name, d.any(left), d.pick([0.5, 0.25, 1.5]));
     }
     // A division by zero differs, as the manual says; so does a product beyond 64 bits.
-    if (name === "divide") return d.call(name, d.any(left), d.divisor(right, left));
+    if (name === "divide") {
+      const options = kind === "integer" || kind === "bigint" ? [{ keepFraction: false }] : [];
+      return d.call(name, d.any(left), d.divisor(right, left), ...options);
+    }
     if (name === "multiply" && kind === "bigint") return d.call(name, d.any(kind), 3n);
     const isPlain = d.chance(3) && (left === right || kind === "numeric") && right !== "bigint";
     return d.call(name, d.any(left), isPlain ? d.constant(right) : d.any(right));
@@ -100,6 +103,10 @@ const listTest = (name) =>
     return d.call(name, d.any(kind), d.chance(2) ? d.constant(kind) : d.any(kind));
   });
 const letterCase = (name) => ({ kinds: ["text"], draw: (d) => d.call(name, d.any("text")) });
+const choice = (name) => ({
+  kinds: [...NUMBERS, ...DATED],
+  draw: (d, kind) => d.call(name, d.any(kind), d.chance(2) ? d.constant(kind) : d.any(kind)),
+});
 const move = (name) => ({
   kinds: DATED,
   draw: (d, kind) =>
@@ -128,6 +135,23 @@ export const SCALARS = {
   round: { kinds: NUMBERS, draw: (d, kind) => d.call("round", d.any(kind), d.pick([0, 1, 2, -1])) },
   dateAdd: move("dateAdd"),
   dateSubtract: move("dateSubtract"),
+  localDate: {
+    kinds: ["date"],
+    draw: (d) => d.call("localDate", d.any(d.pick(DATED)), d.zone()),
+    needsQuery: true,
+  },
+  daysBetween: {
+    kinds: ["integer"],
+    draw: (d) => d.call("daysBetween", d.any("date"), d.any("date")),
+  },
+  days: { kinds: ["interval"], draw: (d) => d.call("days", d.pick([0, 3, -40])) },
+  greatest: choice("greatest"),
+  least: choice("least"),
+  jsonMerge: {
+    kinds: ["json"],
+    draw: (d) => d.call("jsonMerge", d.any("json"), d.column("json")),
+    needsQuery: true,
+  },
   dateTrunc: {
     kinds: DATED,
     draw: (d, kind) => d.call("dateTrunc", d.pick(UNITS), d.any(kind), d.zone()),

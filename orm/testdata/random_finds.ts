@@ -18,7 +18,7 @@ export const TABLES = {
   }, softly),
   posts: table("posts", {
     ...common(),
-    authorId: integer().mapped(tagged),
+    authorId: integer().mapped(tagged, { scale: 1 }),
     editor: text(),
     views: bigint(),
     price: orm.numeric(8, 2),

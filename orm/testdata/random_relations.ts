@@ -107,13 +107,13 @@ function declare(orm, { type, args, isArray, collation, isDeclared, mapping, isF
   // A relation to a key that the model calls unique is joined, though the rows may repeat it.
   if (isModel) column = column.unique();
   if (mapping === undefined || !isModel) return column;
-  return column.mapped(WRAPPERS[mapping] ?? numberCodec(type, NUMBER_MAPPINGS[mapping]));
+  return column.mapped(WRAPPERS[mapping] ?? numberCodec(type, mapping));
 }
 
-/** Whether two mappings give values that may be equal in the program, though not as they are stored. */
+/** Whether two keys have different mappings, so that only a foreign key pairs them in SQL. */
 function needsReference([first, second]) {
-  return first.mapping !== second.mapping &&
-    [first, second].some(({ mapping, type }) => mapping === "rounded" || type === "json");
+  if (first.mapping !== second.mapping) return true;
+  return first.mapping in NUMBER_MAPPINGS && first.type !== second.type;
 }
 
 /** A table as it is stored, and its model, whose keys refer to the columns in `targets`. */

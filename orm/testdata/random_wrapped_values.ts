@@ -80,6 +80,8 @@ const CALLS = {
   percentRank: ranking(),
   cumeDist: ranking(),
   ntile: ranking(3),
+  greatest: valued(isSorted, (f, c) => f(c.x, c.peer())),
+  least: valued(isSorted, (f, c) => f(c.x, c.peer(), c.one())),
   dateAdd: move,
   dateSubtract: move,
   dateTrunc: valued(isDated, (f, c) => f("month", c.x)),
@@ -95,6 +97,7 @@ const CALLS = {
   jsonNumber: jsonPart("n"),
   jsonHas: jsonPart("s"),
   jsonLength: jsonPart("list"),
+  jsonMerge: answer((kind) => kind === "json", (f, c) => f(c.x, { n: 1 })),
   jsonContains: jsonPart({ n: 9 }),
 };
 
@@ -104,9 +107,13 @@ export async function checkWrappedValues(orm, db, choices) {
   const { type, args, kind, values, isArray } = COLUMNS[name] ?? CELLS;
   const mapping = choices.pick(Object.keys(WRAPPERS));
   const { read, write } = WRAPPERS[mapping];
+  const declared = NUMBERS.includes(kind) ? { scale: 1 } : { keepsOrder: true };
   const declare = () => isArray ? orm[type](...args).array() : orm[type](...args);
   const tableOf = (column) => orm.table("cells", { id: orm.integer(), x: column(), y: column() });
-  const [plain, mapped] = [tableOf(declare), tableOf(() => declare().mapped({ read, write }))];
+  const [plain, mapped] = [
+    tableOf(declare),
+    tableOf(() => declare().mapped({ read, write }, declared)),
+  ];
 
   const cells = [...values, null];
   await db.script("DROP TABLE IF EXISTS cells");

@@ -4,17 +4,16 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as orm from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
-const CENTS = { read: (n) => n / 100, write: (n) => Math.round(n * 100) };
+const CENTS = orm.integer().scaled(100);
 const CELSIUS = { read: (n) => n - 273, write: (n) => n + 273 };
-const NEGATED = { read: (n) => -n, write: (n) => -n };
 
 /**
- * Stores two items, whose `x` has a mapping. `expressionsOf` gives functions that make an expression
+ * Stores two items, whose column `x` has a mapping. `expressionsOf` gives functions that make an expression
  * or a query. Returns the first value of each, or the error's code.
  */
-async function onItems(mapping, [first, second], expressionsOf) {
+async function onItems(x, [first, second], expressionsOf) {
   await using db = orm.memory();
-  const t = orm.table("items", { x: orm.integer().mapped(mapping), qty: orm.integer() });
+  const t = orm.table("items", { x, qty: orm.integer() });
   await db.createTables(t);
   await db.insert(t).values([{ x: first, qty: 4 }, { x: second, qty: 4 }]).run();
 
@@ -54,18 +53,6 @@ Deno.test("`avg()`, `value()` of a query and the right side of a product give th
   );
 });
 
-Deno.test("arithmetic is right if a mapping adds an offset", async () => {
-  assertEquals(
-    await onItems(CELSIUS, [10, 20], (t) => [
-      () => orm.avg(t.x),
-      () => orm.add(t.x, 5),
-      () => orm.subtract(t.x, t.x),
-      () => orm.subtract(t.x, orm.cast(t.qty, "real")),
-    ]),
-    [15, 15, 0, 6],
-  );
-});
-
 /** Creates a table with these rows of stored values. */
 async function tableOf(db, name, columns, rows) {
   const table = orm.table(name, columns);
@@ -84,30 +71,20 @@ async function storedBy(db, table, key, content) {
   return after.stored;
 }
 
-const BRANDED = { read: (n) => n, write: (n) => n };
-
 databaseTest("a parameter in plain SQL is a stored value", async (db) => {
-  const columns = { price: orm.integer().mapped(CENTS), heat: orm.integer().mapped(CELSIUS) };
-  const t = await tableOf(db, "t", columns, "(1999, 10)");
+  const columns = { price: CENTS };
+  const t = await tableOf(db, "t", columns, "(1999)");
   const plain = orm.sql`${500}`;
   assertEquals(await storedBy(db, t, "price", plain), 500);
   assertEquals(await storedBy(db, t, "price", plain.reads("integer")), 500);
   assertEquals(await storedBy(db, t, "price", orm.add(t.price, plain)), 2_499);
   assertEquals(await db.select().from(t).where(orm.gt(t.price, plain)).count(), 1);
-  assertEquals(await storedBy(db, t, "heat", orm.add(t.heat, orm.sql`${5}`)), 15);
-}, { onEngine: false });
-
-databaseTest("a column with an offset is compared with its average", async (db) => {
-  const t = await tableOf(db, "t", { x: orm.integer().mapped(CELSIUS) }, "(282), (293)");
-  const above = (mean) => db.select().from(t).where(orm.gt(t.x, db.select({ mean }).from(t)));
-  assertEquals(await above(orm.avg(t.x)).find(), [{ x: 20 }]);
-  assertEquals(await above(orm.avg(t.x, { exact: true })).find(), [{ x: 20 }]);
 }, { onEngine: false });
 
 databaseTest(
   "`value()` has the mapped unit in a choice and in the select of an insert",
   async (db) => {
-    const price = orm.integer().mapped(CENTS);
+    const price = CENTS;
     const t = await tableOf(db, "t", { price }, "(1999)");
     const choice = (limit) => orm.caseWhen([[orm.gt(t.price, limit), orm.value(5)]], orm.value(7));
     const results = [
@@ -121,11 +98,9 @@ databaseTest(
   { onEngine: false },
 );
 
-const per = (size) => ({ read: (n) => n / size, write: (n) => n * size });
-
 /** Compares, subtracts and copies columns with the scales 1,000 and 10. */
 async function onScales(db) {
-  const [a, b] = [1_000, 10].map((size) => orm.integer().mapped(per(size)));
+  const [a, b] = [1_000, 10].map((size) => orm.integer().scaled(size));
   const t = await tableOf(db, "t", { a, b }, "(2000, 500)");
   const row = await db.select({ isMore: orm.gt(t.b, t.a), rest: orm.subtract(t.a, t.b) })
     .from(t).first();
@@ -165,14 +140,14 @@ Deno.test("casts, rounding, constants, quotients and frames have the program's u
 });
 
 databaseTest("a bigint keeps the fraction of a mapped factor", async (db) => {
-  const columns = { big: orm.bigint(), rate: orm.real().mapped(BRANDED) };
+  const columns = { big: orm.bigint(), rate: orm.real().scaled(1) };
   const t = await tableOf(db, "t", columns, "(3, 1.5)");
   const fields = { product: orm.multiply(t.big, t.rate), sum: orm.add(t.big, t.rate) };
   assertEquals(Object.values(await db.select(fields).from(t).first()), [4.5, 4.5]);
 }, { onEngine: false });
 
 databaseTest("a mapped quantity times a decimal keeps every digit", async (db) => {
-  const columns = { qty: orm.integer().mapped(BRANDED), price: orm.numeric(20, 18) };
+  const columns = { qty: orm.integer().scaled(1), price: orm.numeric(20, 18) };
   const t = orm.table("t", columns);
   await db.createTables(t);
   await db.insert(t).values({ qty: 3, price: "0.100000000000000001" }).run();
@@ -183,11 +158,14 @@ databaseTest("a mapped quantity times a decimal keeps every digit", async (db) =
   ]);
 }, { onEngine: false });
 
-const datesOf = (tickMs) => ({ read: (n) => new Date(n * tickMs), write: (date) => date / tickMs });
+const datesOf = (tickMs) =>
+  orm.integer().mapped({ read: (n) => new Date(n * tickMs), write: (date) => date / tickMs }, {
+    epoch: tickMs === 1 ? "milliseconds" : "seconds",
+  });
 
 Deno.test("`Date`s that are mapped to seconds and to milliseconds are converted", async () => {
   await using db = orm.memory();
-  const [s, ms] = [1_000, 1].map((tickMs) => orm.integer().mapped(datesOf(tickMs)));
+  const [s, ms] = [1_000, 1].map(datesOf);
   const t = await tableOf(db, "t", { s, ms }, "(9, 2000)");
   assertEquals((await db.select({ x: orm.gt(t.ms, t.s) }).from(t).first()).x, false);
   assertEquals(await storedBy(db, t, "ms", t.s), 9_000);
@@ -197,7 +175,7 @@ Deno.test("`Date`s that are mapped to seconds and to milliseconds are converted"
 
 Deno.test("on SQLite, a subquery is rounded for a column of integers", async () => {
   await using db = orm.memory();
-  const columns = { a: orm.integer().mapped(CENTS), b: orm.integer(), c: orm.integer() };
+  const columns = { a: CENTS, b: orm.integer(), c: orm.integer() };
   const rows = [100, 100, 100, 103].map((n) => `(${n}, ${n}, ${n})`).join();
   const t = await tableOf(db, "t", columns, rows);
   const mean = (column) => db.select({ x: orm.avg(column) }).from(t);
@@ -206,7 +184,7 @@ Deno.test("on SQLite, a subquery is rounded for a column of integers", async () 
 });
 
 databaseTest("a factor in plain SQL may have a fraction", async (db) => {
-  const t = await tableOf(db, "t", { price: orm.integer().mapped(CENTS) }, "(150)");
+  const t = await tableOf(db, "t", { price: CENTS }, "(150)");
 
   const gross = orm.multiply(t.price, orm.sql`1.19`);
   assertEquals(await db.select({ gross }).from(t).first(), { gross: 1.785 });
@@ -253,7 +231,7 @@ Deno.test("sums, extremes and products of a scaled column give the mapped unit",
 
 Deno.test("a mapping that changes no number meets plain columns and fractions", async () => {
   assertEquals(
-    await onItems({ read: (n) => n, write: (n) => n }, [1, 2], (t) => [
+    await onItems(orm.integer().scaled(1), [1, 2], (t) => [
       () => orm.add(t.x, t.qty),
       () => orm.gt(orm.multiply(t.qty, t.x), 3.5),
       () => orm.lt(t.x, orm.value(1.2)),
@@ -265,14 +243,13 @@ Deno.test("a mapping that changes no number meets plain columns and fractions", 
 });
 
 Deno.test("definitions on mapped columns have their constants in the stored unit", async () => {
-  const cents = () => orm.integer().mapped(CENTS);
-  const { price, qty } = orm.table("items", { price: cents(), qty: orm.integer() });
+  const { price, qty } = orm.table("items", { price: CENTS, qty: orm.integer() });
   const items = orm.table("items", {
-    price: cents().check(orm.gt(price, 0.5)),
+    price: CENTS.check(orm.gt(price, 0.5)),
     qty: orm.integer(),
-    a: cents().generatedAs(orm.multiply(price, qty)),
-    b: cents().generatedAs(orm.multiply(qty, price)),
-    c: cents().generatedAs(orm.add(orm.coalesce(price, 0), 1)),
+    a: CENTS.generatedAs(orm.multiply(price, qty)),
+    b: CENTS.generatedAs(orm.multiply(qty, price)),
+    c: CENTS.generatedAs(orm.add(orm.coalesce(price, 0), 1)),
   });
   const { up } = await orm.generateMigration([], [items], "start");
   assertEquals(up.match(/(?:CHECK|AS) \(.*\)/g), [
@@ -285,8 +262,8 @@ Deno.test("definitions on mapped columns have their constants in the stored unit
 
 databaseTest("19.99 in cents meets other mappings and plain numbers by its value", async (db) => {
   const columns = {
-    price: orm.integer().mapped(CENTS),
-    fee: orm.integer().mapped(per(1_000)),
+    price: CENTS,
+    fee: orm.integer().scaled(1_000),
     euros: orm.integer(),
     rate: orm.real(),
   };
@@ -313,24 +290,6 @@ databaseTest("19.99 in cents meets other mappings and plain numbers by its value
   assertEquals(await storedBy(db, t, "fee", t.price), 19_990);
 }, { onEngine: false });
 
-Deno.test("a mapping that reverses the order is compared and sorted as it is read", async () => {
-  assertEquals(
-    await onItems(NEGATED, [1, 2], (t, db) => [
-      () => orm.between(t.x, 0, 3),
-      () => orm.gt(t.x, 1.5),
-      () => orm.max(t.x),
-      () => orm.min(t.x),
-      () => db.select().from(t).orderBy(t.x),
-      () => db.select().from(t).orderBy(orm.desc(t.x)),
-      () => ({
-        find: async () =>
-          (await db.select().from(t).orderBy(t.x).page({ limit: 1, key: [t.x] })).rows,
-      }),
-    ]),
-    [true, false, 2, 1, 1, 2, 1],
-  );
-});
-
 Deno.test("what the database cannot compute on the values that are read is refused", async () => {
   const mappings = [
     CELSIUS,
@@ -338,7 +297,7 @@ Deno.test("what the database cannot compute on the values that are read is refus
     { read: Math.cbrt, write: (n) => n ** 3 },
   ];
   for (const mapping of mappings) {
-    const results = await onItems(mapping, [1, 2], (t, db) => [
+    const results = await onItems(orm.integer().mapped(mapping), [1, 2], (t, db) => [
       () => orm.sum(t.x),
       () => orm.multiply(t.x, 2),
       () => orm.eq(t.x, t.qty),
@@ -351,7 +310,7 @@ Deno.test("what the database cannot compute on the values that are read is refus
   }
 });
 
-Deno.test("a mapping that shows no number keeps its order, and gives no plain number", async () => {
+Deno.test("a mapping of moments keeps their order, and gives no plain number", async () => {
   assertEquals(
     await onItems(datesOf(1_000), [new Date(100_000), new Date(200_000)], (t) => [
       () => orm.max(t.x),
@@ -379,7 +338,7 @@ Deno.test("two texts that are mapped apart are not compared, and `unit` is no op
   const prefixed = { read: (id) => `user_${id}`, write: (id) => id.slice(5) };
   const t = orm.table("t", { a: orm.text().mapped(prefixed), b: orm.text() });
   assertThrows(() => orm.eq(t.a, t.b), orm.DatabaseError, "different ways");
-  assertThrows(() => orm.integer().mapped(CENTS, { unit: "euro" }), orm.DatabaseError, "unit");
+  assertThrows(() => orm.integer().mapped(CELSIUS, { unit: "euro" }), orm.DatabaseError, "unit");
 });
 
 databaseTest("the two columns of a foreign key are joined by their stored values", async (db) => {
@@ -387,7 +346,7 @@ databaseTest("the two columns of a foreign key are joined by their stored values
   const orders = await tableOf(db, "orders", { id }, "(1), (2)");
   const lines = orm.table("lines", {
     a: orm.integer().references(() => orders.id),
-    b: orm.integer().mapped(CENTS),
+    b: CENTS,
   }, (t) => ({ foreignKeys: [{ columns: [t.b], references: () => [orders.id] }] }));
   await db.createTables(lines);
   await db.insert(lines).values({ a: 1, b: 0.01 }).run();
@@ -408,7 +367,10 @@ databaseTest("a subquery gives the quotient of a choice between two types", asyn
     read: (n) => (Number(n) / 100).toFixed(2),
     write: (text) => type(Math.round(text * 100)),
   });
-  const columns = { a: orm.bigint().mapped(digits(BigInt)), b: orm.real().mapped(digits(Number)) };
+  const columns = {
+    a: orm.bigint().mapped(digits(BigInt), { scale: 100 }),
+    b: orm.real().mapped(digits(Number), { scale: 100 }),
+  };
   const t = await tableOf(db, "t", columns, "(150, 50)");
   const x = orm.divide(orm.caseWhen([[orm.gt(t.a, "2.00"), t.a]], t.b), 3);
   const inner = db.select({ x }).from(t).as("inner");

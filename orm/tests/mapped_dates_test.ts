@@ -16,7 +16,9 @@ const STORED_MS = [-2_000, -1_000, 1_000, 2_000, 3_000];
 databaseTest("A `Date` between two stored seconds compares as in JavaScript", async (db) => {
   for (const round of [Math.floor, Math.round]) {
     const seconds = { read: (n) => new Date(n * 1_000), write: (date) => round(date / 1_000) };
-    const events = orm.table(`events_${round.name}`, { at: orm.integer().mapped(seconds) });
+    const events = orm.table(`events_${round.name}`, {
+      at: orm.integer().mapped(seconds, { epoch: "seconds" }),
+    });
     const { at } = events;
     await db.createTables(events);
     await db.insert(events).values(STORED_MS.map((ms) => ({ at: new Date(ms) }))).run();

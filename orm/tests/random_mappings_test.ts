@@ -19,7 +19,7 @@ import {
 } from "../testdata/random_relations.ts";
 import { checkWrappedValues } from "../testdata/random_wrapped_values.ts";
 import * as arithmetic from "../values/arithmetic.ts";
-import * as dates from "../values/dates.ts";
+import { dateAdd, dateSubtract, dateTrunc } from "../values/dates.ts";
 
 const REFUSED_READS_PERCENT = 19.2;
 const REFUSED_ARITHMETIC_PERCENT = 17.3;
@@ -106,7 +106,9 @@ databaseTest("An expression on a mapped column gives the program's values (seede
 
   refusals.check(REFUSED_ARITHMETIC_PERCENT);
   assertCovered(covered, [
-    ...functionsOf(expressions, arithmetic, dates).filter((name) => !WITHOUT_COLUMN.includes(name)),
+    ...functionsOf(expressions, arithmetic, { dateAdd, dateSubtract, dateTrunc }).filter((name) =>
+      !WITHOUT_COLUMN.includes(name)
+    ),
     ...typesOn(db),
     ...Object.keys({ ...WRAPPERS, ...NUMBER_MAPPINGS }),
   ]);

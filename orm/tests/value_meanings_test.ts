@@ -234,10 +234,9 @@ databaseTest("A key that refers to another table must be given", async (db) => {
   assertEquals(await db.insert(c).values({ userId: 1 }).run(), 1);
 });
 
-const cents = () =>
-  integer().mapped({ read: (n) => n / 100, write: (n: number) => Math.round(n * 100) });
+const cents = () => integer().scaled(100);
 
-databaseTest("A placeholder refuses what a comparison or a sum would round", async (db) => {
+databaseTest("A placeholder is compared exactly, and refuses what a sum would round", async (db) => {
   const lines = table("lines", { price: cents(), state: orm.enumeration("draft", "sent") });
   await db.createTables(lines);
   const given = orm.placeholder<never>("given");
@@ -246,7 +245,7 @@ databaseTest("A placeholder refuses what a comparison or a sum would round", asy
   const prices = db.select({ price: lines.price }).from(lines);
   const atLeast = prices.where(orm.gte(lines.price, given)).prepare();
   assertEquals(await atLeast.find({ given: 0.1 + 0.2 }), [{ price: 19.99 }]);
-  assertEquals(await codeOf(() => atLeast.find({ given: 19.991 })), "bad_value");
+  assertEquals(await atLeast.find({ given: 19.991 }), []);
 
   const raised = db.select({ price: orm.add(lines.price, given) }).from(lines).prepare();
   assertEquals(await raised.find({ given: 0.01 }), [{ price: 20 }]);

@@ -1,3 +1,5 @@
+import { checkOptions } from "../../_internal/options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import { DOUBLE_DIGITS, writeDecimal } from "../base/decimal.ts";
 import {
   containsSum,
@@ -31,11 +33,12 @@ import {
   calculateMapped,
   DOUBLES,
   hasMapping,
+  isPlaceholder,
   isSurelyDouble,
   readLike,
 } from "./mapped_arithmetic.ts";
-import { isProgramValue, mappingOf, tidy } from "./mappings.ts";
-import { markPlain, rescaled, scaledMapping } from "./units.ts";
+import { isProgramValue, mappingOf, withMapping } from "./mappings.ts";
+import { checkOrder, markPlain, rescaled, scaledMapping } from "./units.ts";
 
 /**
  * An arithmetic operator.
@@ -43,6 +46,16 @@ import { markPlain, rescaled, scaledMapping } from "./units.ts";
  * @category Queries
  */
 export type ArithmeticOperator = "+" | "-" | "*" | "/";
+
+/**
+ * Options of {@linkcode divide}.
+ *
+ * @category Queries
+ */
+export interface DivideOptions {
+  /** Whether 7 by 2 is 3.5, or 3. Two whole numbers need it, and only they can drop the fraction. */
+  keepFraction?: boolean;
+}
 
 /**
  * The right side of an arithmetic operator.
@@ -68,11 +81,11 @@ type Decimal = Sql<string | null>;
 const NUMBERS: readonly ValueKind[] = ["integer", "bigint", "real", "numeric"];
 const DECIMAL: Sql = /* @__PURE__ */ new Sql([], "numeric");
 /** A decimal and a double give a double, which is read and compared as a decimal, like the left side. */
-const AS_DECIMAL: NonNullable<Sql["codec"]> = {
+const AS_DECIMAL: NonNullable<Sql["codec"]> = /* @__PURE__ */ withMapping({
   read: (double) =>
     writeDecimal(String(Number(Number(double).toPrecision(DOUBLE_DIGITS)))) ?? String(double),
   write: Number,
-};
+}, { shape: "scaled", perUnit: 1, isNumber: false });
 /** PostgreSQL's limit for the scale of a column. */
 const MAX_ROUNDED_DIGITS = 1_000;
 
@@ -117,7 +130,7 @@ function checkKind(kind: ValueKind | undefined, operator: ArithmeticOperator): v
   if (kind === undefined || NUMBERS.includes(kind)) return;
   if (kind === "interval" && (operator === "+" || operator === "-")) return;
   const difference = kind === "date"
-    ? "for the days between dates, sql`${end} - ${start}`"
+    ? "for the days between dates, daysBetween()"
     : "for the time between two, SQLite's unixepoch() or PostgreSQL's extract() in sql";
   const advice = isDated(kind)
     ? `: to add or subtract an interval, use dateAdd() or dateSubtract(); ${difference}`
@@ -167,6 +180,7 @@ function calculate(left: Sql, operator: ArithmeticOperator, given: unknown): Sql
   const right = isMappedQuery ? innerValue(given, field.kind) : given;
   if (!hasMapping(expressionOf(left), right)) {
     const operands = right instanceof Sql ? [left, right] : field ? [left, field] : [left];
+    for (const operand of operands) checkOrder(operand, "calculate with");
     return markPlain(calculateStored(left, operator, right), operands);
   }
 
@@ -254,7 +268,7 @@ function noteScale(result: Sql, left: Sql, operator: ArithmeticOperator, right: 
  *
  * const { price, discount } = items;
  * const row = await db.select({
- *   gross: add(price, divide(multiply(price, 20), 100)),
+ *   gross: add(price, divide(multiply(price, 20), 100, { keepFraction: true })),
  *   due: subtract(price, coalesce(discount, 0)),
  *   shipping: caseWhen([[gt(price, 100), value(0)]], value(5)),
  *   label: cast<string>(price, "text"),
@@ -332,17 +346,50 @@ export function multiply(left: Sql, right: unknown): Sql {
   return calculate(left, "*", right);
 }
 
+/** Whether an operand is a whole number in the program; `undefined` for plain SQL of no kind. */
+function isWhole(operand: unknown): boolean | undefined {
+  const side = operand instanceof SqlSource ? onlyFieldOf(operand) : operand;
+  if (side === undefined) return undefined;
+  if (!(side instanceof Sql)) return typeof side === "bigint" || Number.isInteger(side);
+
+  const kind = kindOf(side);
+  // A placeholder takes the kind of the other side.
+  if (kind === undefined) return isPlaceholder(side) || undefined;
+  return (kind === "integer" || kind === "bigint") && (mappingOf(side)?.perUnit ?? 1) === 1;
+}
+
+/** Divides whole numbers as `multiply()` by a fraction would: with decimals on PostgreSQL. */
+function divideWithFraction(left: Sql, right: unknown): Sql {
+  scaledMapping("calculate with", left);
+  const spellings = { sqlite: ["CAST(", " AS REAL)"], postgres: ["CAST(", " AS numeric)"] };
+  const dividend = markPlain(spelled(spellings, [typed(left)], "real"), [left]);
+  DECIMAL_FRACTIONS.set(dividend, () => cast(left, "numeric"));
+
+  const isConstant = typeof right === "number" || typeof right === "bigint";
+  return calculate(dividend, "/", isConstant ? value(right, "integer") : right);
+}
+
 /**
- * `left / right`: of integers without the remainder; of decimals with as many digits as PostgreSQL gives,
- * on every database. A mapping with a factor keeps the remainder. By zero it is an error on PostgreSQL and NULL on SQLite.
+ * `left / right`. Two whole numbers need the option `keepFraction`. Decimals get as many digits as
+ * PostgreSQL gives, on every database. By zero it is an error on PostgreSQL and NULL on SQLite.
+ *
+ * @throws {DatabaseError} With code `bad_query` for two whole numbers without `keepFraction`, and
+ * for other numbers with `keepFraction: false`.
  *
  * @see {@linkcode add} for an example.
  *
  * @category Queries
  */
+export function divide<L extends Whole, R extends Whole | number | bigint | SqlSource>(
+  left: L,
+  right: R,
+  options: { keepFraction: true },
+): Derived<number, L | R>;
+/** `left / right`, in the type of the left side. */
 export function divide<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
   right: NoInfer<Sql<NonNullable<T>>> | R,
+  options?: DivideOptions,
 ): Derived<T, L | R>;
 /** `left / right` of a decimal and an integer, which is a decimal. */
 export function divide<L extends Decimal, R extends Whole | number | bigint>(
@@ -354,8 +401,27 @@ export function divide<L extends Whole, R extends Decimal | string>(
   left: L,
   right: R,
 ): Derived<string, L | R>;
-export function divide(left: Sql, right: unknown): Sql {
-  return calculate(left, "/", right);
+export function divide(left: Sql, right: unknown, options: DivideOptions = {}): Sql {
+  const { keepFraction } = checkOptions(
+    "divide()",
+    options,
+    { keepFraction: "boolean" },
+    BAD_QUERY,
+  );
+  const sides = [isWhole(expressionOf(left)), isWhole(right)];
+  if (keepFraction === undefined && sides.every(Boolean)) {
+    throw new DatabaseError(
+      "bad_query",
+      "Cannot tell whether to keep the fraction of two whole numbers: give divide() " +
+        "{ keepFraction: true }, or { keepFraction: false } to drop it as SQL does",
+    );
+  }
+
+  const mayBeWhole = !sides.includes(false);
+  if (keepFraction === false && !mayBeWhole) {
+    throw new DatabaseError("bad_query", "keepFraction: false takes two whole numbers");
+  }
+  return keepFraction && mayBeWhole ? divideWithFraction(left, right) : calculate(left, "/", right);
 }
 
 /**
@@ -394,10 +460,7 @@ export function round<T, E extends Sql<T> = Sql<T>>(
     throw new DatabaseError("bad_query", `Cannot round values of kind ${kind}`);
   }
 
-  // Adding a multiple of the last digit changes nothing about the rounding.
-  const shift = mappingOf(given)?.shift ?? NaN;
-  const isInStep = Number.isInteger(tidy(shift * 10 ** digits));
-  const mapping = isInStep ? undefined : scaledMapping("round", given);
+  const mapping = scaledMapping("round", given);
   if (mapping === undefined || mapping.perUnit === 1) {
     return markPlain(roundStored<T>(given, kind, digits), [given]);
   }

@@ -4,7 +4,8 @@ import { check } from "./encode.ts";
 import { adapted, spelled, typed, withNow } from "./kinds.ts";
 import { asPostgresOperand } from "./precedence.ts";
 import { BAD_QUERY } from "../base/options.ts";
-import { isDated } from "./times.ts";
+import { isDated, writeDay, writeInstant } from "./times.ts";
+import { checkOrder } from "./units.ts";
 import { subtract } from "./arithmetic.ts";
 import type { ValueKind } from "./value_kind.ts";
 import { DatabaseError } from "../errors.ts";
@@ -42,7 +43,8 @@ const UNIT_RULES = { unit: oneOf("year", "quarter", "month", "week", "day", ...C
 /** PostgreSQL reads `+02:00` with the opposite sign, and `CET` as a zone without summer time. */
 const ZONE_NAME = /^(?:UTC|\w+(?:\/[\w+-]+)+)$/;
 
-function zoneOf(caller: string, options: DateOptions = {}): string {
+/** The checked name of the zone in a caller's options. */
+export function zoneOf(caller: string, options: DateOptions = {}): string {
   const { timeZone = "UTC" } = checkOptions(caller, options, { timeZone: "string" }, BAD_QUERY);
   if (ZONE_NAME.test(timeZone) && findTimeZone(timeZone) !== undefined) return timeZone;
   throw new DatabaseError(
@@ -51,8 +53,21 @@ function zoneOf(caller: string, options: DateOptions = {}): string {
   );
 }
 
+/** Gives a plain `value()` of a day or a moment in ISO 8601 its kind. */
+export function asDated<T>(expression: Sql<T>): Sql<T> {
+  const [only, more] = expressionOf(expression).chunks;
+  const isPlain = expression.kind === undefined && more === undefined;
+  const content = isPlain && typeof only === "object" && only.type === "parameter" && only.value;
+  if (typeof content !== "string") return expression;
+
+  const kind = writeDay(content) ? "date" : writeInstant(content) ? "instant" : undefined;
+  return kind === undefined ? expression : value(content as T, kind);
+}
+
 /** The kind of a result. All formats of `timestamp()` give the default one. */
-function resultKind(caller: string, { kind }: Sql): ValueKind {
+export function resultKind(caller: string, moment: Sql): ValueKind {
+  checkOrder(moment, "calculate with");
+  const { kind } = moment;
   if (kind === "date" || kind === "instant") return kind;
   if (isDated(kind)) return "timestamp";
   throw new DatabaseError(
@@ -109,7 +124,10 @@ function move<T>(start: Sql<T>, sign: "+" | "-", by: unknown, options?: DateOpti
   const zone = zoneOf(caller, options);
   const kind = resultKind(caller, expressionOf(start));
   if (by === null || (by instanceof Sql && (by.kind ?? "interval") !== "interval")) {
-    throw new DatabaseError("bad_query", `${caller} takes an interval, such as "P1D"`);
+    throw new DatabaseError(
+      "bad_query",
+      `${caller} takes an interval, such as "P1D", or days(column) for a number of days`,
+    );
   }
 
   const span = adapted(new Sql([], "interval"), value(by, "interval"));
@@ -152,7 +170,7 @@ export function dateAdd<T, S extends Sql<T> = Sql<T>, I extends IntervalOperand 
   interval: I,
   options?: DateOptions,
 ): Derived<T, S | I> {
-  return move(start, "+", interval, options);
+  return move(asDated(start), "+", interval, options);
 }
 
 /**
@@ -167,7 +185,7 @@ export function dateSubtract<T, S extends Sql<T> = Sql<T>, I extends IntervalOpe
   interval: I,
   options?: DateOptions,
 ): Derived<T, S | I> {
-  return move(start, "-", interval, options);
+  return move(asDated(start), "-", interval, options);
 }
 
 /** Truncates a moment in the zone that each row names. */
@@ -189,12 +207,16 @@ function truncateInZones<T>(unit: DateUnit, moment: Sql<T>, zones: Sql, kind: Va
  *
  * @category Queries
  */
-export function dateTrunc<T, S extends Sql<T> = Sql<T>, Z extends Sql<string | null> = never>(
+export function dateTrunc<
+  T,
+  S extends Sql<T> = Sql<T>,
+  Z extends string | Sql<string | null> = never,
+>(
   unit: DateUnit,
   moment: Sql<T> | S,
   options?: {
     /** The IANA name of the zone, or a column that has one for each row. @default {"UTC"} */
-    timeZone?: string | Z;
+    timeZone?: Z;
   },
 ): Derived<T, S | Z> {
   checkOptions("dateTrunc()", { unit: String(unit) }, UNIT_RULES, BAD_QUERY);
@@ -203,7 +225,8 @@ export function dateTrunc<T, S extends Sql<T> = Sql<T>, Z extends Sql<string | n
     "dateTrunc()",
     (zones ? { ...options, timeZone: "UTC" } : options) as DateOptions,
   );
-  const kind = resultKind("dateTrunc()", expressionOf(moment));
+  moment = asDated<T>(moment);
+  const kind = resultKind("dateTrunc()", moment);
   if (zones !== undefined && kind !== "date") return truncateInZones(unit, moment, zones, kind);
 
   const zone = kind === "date" ? "UTC" : given;

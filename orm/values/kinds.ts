@@ -245,8 +245,8 @@ function commonForm(alternatives: readonly Sql[]): Sql | undefined {
   if (mapping === undefined || kind === model!.kind || !isNumber(kind)) {
     return new Sql([], kind, model?.codec);
   }
-  const isScaled = mapping.shape === "scaled" && mapping.isNumber;
-  return new Sql([], kind, isScaled ? scaledCodec(mapping.perUnit, kind) : codecAs(model!, kind));
+  const codec = mapping.isNumber ? scaledCodec(mapping.perUnit, kind) : codecAs(model!, kind);
+  return new Sql([], kind, codec);
 }
 
 /** The alternative whose type and unit the result has: the first that is known to have any. */

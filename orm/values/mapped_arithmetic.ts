@@ -1,19 +1,8 @@
 /** Arithmetic on mapped numbers: the database computes with stored values, and the unit is kept. */
 import type { ArithmeticOperator } from "./arithmetic.ts";
 import { DECIMAL_FRACTIONS, isFractionFor, isInteger, markFraction } from "./integer_sums.ts";
+import { attempt, type Mapping, mappingOf, scaledCodec, tidyRatio } from "./mappings.ts";
 import {
-  attempt,
-  codecAs,
-  isProgramValue,
-  type Mapping,
-  mappingOf,
-  numberIn,
-  scaledCodec,
-  tidyRatio,
-  withMapping,
-} from "./mappings.ts";
-import {
-  additiveMapping,
   constantFor,
   exactWrite,
   inUnitOf,
@@ -87,33 +76,7 @@ function staysDecimal(left: Sql, right: unknown): boolean {
 
 function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Calculate): Sql {
   const other = right instanceof Sql ? right : undefined;
-  const distance = constantFor(left, right) ?? right;
-  if (mappingOf(left)?.shift !== undefined && typeof distance === "number") {
-    const { chunks, kind } = calculate(stored(left), operator, distance);
-    return new Sql(chunks, kind, codecAs(left, kind!));
-  }
-
-  // Two numbers with one offset are as far apart as their stored values.
-  const { shift, line } = mappingOf(left) ?? {};
-  const hasOneShift = shift !== undefined && other && mappingOf(other)?.shift === shift;
-  if (operator === "-" && hasOneShift) {
-    return markPlain(calculate(stored(left), operator, stored(other)));
-  }
-  // The mapping would add its offset to the number, which is never meant.
-  if (line !== undefined && typeof right === "number") {
-    refuseMapped(ACTION, left, "its mapping does more than multiply by a constant");
-  }
-
-  // A distance can be added to a shifted number, and plain SQL to any.
-  const isDistance = other !== undefined && other.codec === undefined &&
-    constantFor(left, other) === undefined && !isPlaceholder(other) &&
-    (!isPlainNumber(other) || mappingOf(left)?.shift !== undefined);
-  if (isDistance && left.codec !== undefined && mappingOf(left)?.shape !== "scaled") {
-    const { chunks, kind } = calculate(stored(left), operator, other);
-    return new Sql(chunks, kind, codecAs(left, kind!));
-  }
-
-  const [first, second] = [additiveMapping(ACTION, left), other && additiveMapping(ACTION, other)];
+  const [first, second] = [scaledMapping(ACTION, left), other && scaledMapping(ACTION, other)];
   const result = calculate(stored(left), operator, stored(termFor(left, right)));
   if (first === undefined && isPlainNumber(left)) return markPlain(result, [left]);
   if (staysDecimal(left, right)) return markPlain(result);
@@ -124,7 +87,7 @@ function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Ca
   return readLike(keepsType ? left : other!, result, unitOf(second));
 }
 
-function isPlaceholder({ chunks: [only, more] }: Sql): boolean {
+export function isPlaceholder({ chunks: [only, more] }: Sql): boolean {
   return typeof only === "object" && only.type === "placeholder" && more === undefined;
 }
 
@@ -139,7 +102,7 @@ function termFor(left: Sql, right: unknown): unknown {
 function factorFor(left: Sql, right: unknown): unknown {
   const mapping = mappingOf(left);
   if (mapping === undefined) return right;
-  const isOwnUnit = mapping.shape === "scaled" && mapping.perUnit === 1;
+  const isOwnUnit = mapping.perUnit === 1;
   if (right instanceof Sql && isPlaceholder(right)) {
     return isOwnUnit ? valueFor(left, right) : value(right, mapping.isNumber ? "real" : left.kind);
   }
@@ -152,8 +115,7 @@ function factorFor(left: Sql, right: unknown): unknown {
   }
   if (given instanceof Sql || typeof given === "number" || typeof given === "bigint") return given;
   if (isOwnUnit) return valueFor(left, given);
-  const number = numberIn(given);
-  if (!Number.isNaN(number)) return typeof given === "string" ? given : number;
+  if (typeof given === "string") return given;
 
   refuseMapped(ACTION, left, "its factor must be a number");
 }
@@ -164,31 +126,15 @@ function showsFraction(factor: unknown): factor is Sql {
     factor.unqualified().chunks.some((chunk) => typeof chunk === "string" && /\.\d/.test(chunk));
 }
 
-/** A program that multiplies a moment changes its unit itself, so it is not converted again. */
-function withoutTick(product: Sql): Sql {
-  const mapping = mappingOf(product);
-  if (mapping?.tickMs === undefined) return product;
-  const codec = withMapping(product.codec!, { ...mapping, tickMs: undefined });
-  return new Sql(product.chunks, product.kind, codec);
-}
-
 function multiplyMapped(left: Sql, operator: "*" | "/", given: unknown, calculate: Calculate): Sql {
+  const first = scaledMapping(ACTION, left);
   const right = factorFor(left, given);
-  const other = right instanceof Sql && right.codec ? right : undefined;
-
-  // The result has the type of the left side, so the size of the other's unit must be known.
-  const first = (other ? scaledMapping : additiveMapping)(ACTION, left);
-  const second = other && scaledMapping(ACTION, other);
-  if (
-    first?.shape === "opaque" && typeof right === "number" && isProgramValue(left.codec!, right)
-  ) {
-    scaledMapping(ACTION, left);
-  }
+  const second = right instanceof Sql ? scaledMapping(ACTION, right) : undefined;
 
   const [one, another] = [unitOf(first), unitOf(second)];
   const perUnit = tidyRatio(operator === "*" ? one * another : one / another);
   // The remainder of the stored values is not that of the program's, so it must not be dropped.
-  const keepsRemainder = operator === "/" && (Math.abs(one) !== 1 || Math.abs(another) !== 1);
+  const keepsRemainder = operator === "/" && (one !== 1 || another !== 1);
   const dividend = keepsRemainder && left.kind !== "numeric" && left.kind !== "real"
     ? cast(stored(left), "real")
     : stored(left);
@@ -214,8 +160,6 @@ export function calculateMapped(
   right: unknown,
   calculate: Calculate,
 ): Sql {
-  if (operator === "*" || operator === "/") {
-    return withoutTick(multiplyMapped(left, operator, right, calculate));
-  }
+  if (operator === "*" || operator === "/") return multiplyMapped(left, operator, right, calculate);
   return addMapped(leftInUnitOf(left, right), operator, right, calculate);
 }

@@ -6,7 +6,8 @@ import { raw, sql, table } from "../mod.ts";
 import * as models from "../models/mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
-const FUNCTIONS = { ...orm, comparable };
+const divide = (left, right) => orm.divide(left, right, { keepFraction: true });
+const FUNCTIONS = { ...orm, comparable, divide };
 
 const things = table("things", {
   id: orm.integer().primaryKey(),
@@ -90,7 +91,11 @@ const USES = {
       y,
     ) => [fn(x, y), fn(y, x), fn(p, x), fn(x, p), fn(x, 1.5), orm.cast(fn(x, 1.5), "text")],
   ),
-  ...each("eq ne lt lte gt gte coalesce", ORDERED, (fn, x, y) => [fn(x, y), fn(y, x), fn(x, x)]),
+  ...each(
+    "eq ne lt lte gt gte coalesce greatest least",
+    ORDERED,
+    (fn, x, y) => [fn(x, y), fn(y, x), fn(x, x)],
+  ),
   ...each("and or optionalOr", ["boolean"], (fn, x, y) => [fn(x, y), fn(y, x)]),
   ...each("between", ORDERED, (fn, x, y) => [fn(x, y, y), fn(y, x, y), fn(y, y, x)]),
   ...each(
@@ -119,13 +124,16 @@ const USES = {
     ["interval"],
     (fn, x) => [fn(at, x), fn(at, x, { timeZone: "Europe/Berlin" }), orm.subtract(span, x)],
   ),
+  ...each("localDate", ["timestamp"], (fn, x) => [fn(x)]),
+  ...each("daysBetween", ["timestamp"], (fn, x) => [fn(d, orm.cast(x, "date"))]),
+  ...each("days", ["integer"], (fn, x) => [fn(x)]),
   ...each("dateTrunc", ["timestamp"], (fn, x) => [fn("day", x)]),
   ...each(
     "jsonGet jsonText jsonNumber jsonHas jsonLength",
     ["json"],
     (fn, x) => [fn(x, "a"), fn(x, "z")],
   ),
-  ...each("jsonContains", ["json"], (fn, x) => [fn(x, j), fn(j, x)]),
+  ...each("jsonContains jsonMerge", ["json"], (fn, x) => [fn(x, j), fn(j, x)]),
   ...each(
     "arrayContains arrayContained arrayOverlaps",
     ["text[]"],

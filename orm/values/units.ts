@@ -33,12 +33,12 @@ import {
   attempt,
   codecAs,
   COMPARED_DIGITS,
+  declaredMapping,
   IDENTITY,
   isNumberKind,
   isProgramValue,
   type Mapping,
   mappingOf,
-  readApart,
   storeAlike,
   tidy,
   tidyRatio,
@@ -50,6 +50,9 @@ const MAX_DENOMINATOR = 3_600;
 
 /** The digits after the point that count, where a double is converted to whole stored units. */
 const CONVERTED_DIGITS = 7;
+
+const MAPPED_APART = "they may store a value in different ways. Give both columns one mapping, " +
+  "or declare their units or a foreign key";
 
 /** Expressions other than columns whose numbers the program reads as they are. */
 const PLAIN_NUMBERS = new WeakSet<Sql>();
@@ -126,41 +129,33 @@ function nameOf({ chunks }: Sql): string {
 export function refuseMapped(action: string, expression: Sql, reason: string): never {
   throw new DatabaseError(
     "bad_query",
-    `Cannot ${action} ${nameOf(expression)}: ${reason}. Compute in JavaScript, or use the stored ` +
-      `values by writing .reads("${expression.kind}") after the mapped column`,
+    `Cannot ${action} ${
+      nameOf(expression)
+    }: ${reason}. You can also compute in JavaScript, or use ` +
+      `the stored values by writing .reads("${expression.kind}") after the mapped column`,
   );
 }
 
-/** Whether a mapping does more to numbers than multiply them by a constant. */
-function isNonlinear(mapping: Mapping | undefined): boolean {
-  return mapping?.shape === "curved" || mapping?.shape === "scrambled";
+/** Refuses a mapping that does not declare that it keeps the order. */
+export function checkOrder(expression: Sql, action = "sort or compare"): void {
+  const { codec } = expression;
+  if (codec === undefined || declaredMapping(codec).shape !== "opaque") return;
+  refuseMapped(
+    action,
+    expression,
+    "its mapping declares no order. Declare it with scaled() or mapped(…, { keepsOrder: true })",
+  );
 }
 
-/** The mapping of an operand of arithmetic, which should keep sums. */
-export function additiveMapping(action: string, expression: Sql): Mapping | undefined {
-  const mapping = mappingOf(expression);
-  if (isNonlinear(mapping)) {
-    refuseMapped(action, expression, "its mapping does more than multiply by a constant");
-  }
-  return mapping;
-}
-
-/** Like {@linkcode additiveMapping}, where the size of the unit should be known as well. */
+/** The mapping of an operand of arithmetic. Refuses numbers whose mapping declares no scale. */
 export function scaledMapping(action: string, expression: Sql): Mapping | undefined {
-  const mapping = additiveMapping(action, expression);
-  if (mapping?.shape === "opaque") {
-    refuseMapped(action, expression, "its mapping does not show how large its unit is");
-  }
-  return mapping;
-}
-
-/** Whether the stored values have the opposite order. Refuses a mapping that keeps no order. */
-export function isReversed(expression: Sql): boolean {
   const mapping = mappingOf(expression);
-  if (mapping?.shape === "scrambled") {
-    refuseMapped("sort or compare", expression, "its stored values are in another order");
-  }
-  return mapping?.isFalling ?? false;
+  if (mapping === undefined || mapping.shape === "scaled") return mapping;
+  refuseMapped(
+    action,
+    expression,
+    "its mapping declares no scale. Declare it with scaled() or mapped(…, { scale })",
+  );
 }
 
 /**
@@ -169,18 +164,10 @@ export function isReversed(expression: Sql): boolean {
  */
 export function unrounded(target: Sql, number: unknown): Sql | undefined {
   const mapping = Number.isFinite(number) ? mappingOf(target) : undefined;
-  if (!mapping?.isNumber || typeof number !== "number") return undefined;
+  if (mapping?.shape !== "scaled" || typeof number !== "number") return undefined;
 
-  const { codec } = target;
-  const written = attempt(() => codec!.write(number));
-  if (mapping.shape !== "scaled" && mapping.line === undefined) {
-    const read = Number(attempt(() => codec!.read(written)));
-    if (mapping.shape === "opaque" || tidy(read) === tidy(number)) return undefined;
-    refuseMapped("compare", target, `its mapping cannot store ${number}`);
-  }
-
-  const { slope = 1 / mapping.perUnit, intercept = 0 } = mapping.line ?? {};
-  const stored = tidy((number - intercept) / slope, COMPARED_DIGITS);
+  const written = attempt(() => target.codec!.write(number));
+  const stored = tidy(number * mapping.perUnit, COMPARED_DIGITS);
   const fits = !isInteger(target) || Number.isInteger(Number(written));
   if (fits && tidy(Number(written), COMPARED_DIGITS) === stored) return undefined;
   if (target.kind === "numeric") {
@@ -268,7 +255,7 @@ export function rescaled(expression: Sql, factor: number, asDecimal: boolean): S
 
 /** The factor from the stored values of `given` to those of `target`. Refuses if there is none. */
 function factorBetween(target: Sql, given: Sql): number {
-  if (areTied(target, given)) return 1;
+  if (areTied(target, given) || storeAlike(target, given)) return 1;
 
   const [mapped, other] = target.codec ? [target, given] : [given, target];
   const refuse = (reason: string) => refuseMapped(`combine ${nameOf(other)} with`, mapped, reason);
@@ -276,18 +263,11 @@ function factorBetween(target: Sql, given: Sql): number {
     mappingOf(side) ?? (isPlainNumber(side) ? IDENTITY : undefined)
   );
   if (to === undefined || from === undefined) {
-    const areColumns = definitionOf(target) && definitionOf(given);
-    const differs = areColumns && ((to ?? from) !== undefined || readApart(target, given));
-    return differs ? refuse("they store a value in different ways") : 1;
+    return definitionOf(target) && definitionOf(given) ? refuse(MAPPED_APART) : 1;
   }
 
   if (to.tickMs && from.tickMs) return tidyRatio(from.tickMs / to.tickMs);
-  if (to.shape !== "scaled" || from.shape !== "scaled") {
-    const isAlike = to.line && from.line
-      ? to.line.slope === from.line.slope && to.line.intercept === from.line.intercept
-      : storeAlike(target, given);
-    return isAlike ? 1 : refuse("no constant factor converts one into the other");
-  }
+  if (to.shape !== "scaled" || from.shape !== "scaled") refuse(MAPPED_APART);
 
   const factor = tidyRatio(to.perUnit / from.perUnit);
   if (factor !== 1 && PARTLY_STORED.has(FIELDS_OF_VALUES.get(other) ?? other)) {

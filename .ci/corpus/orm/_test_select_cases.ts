@@ -124,11 +124,6 @@ export const cases = onDatabases([
     theirs: (db) => db.selectFrom("users").select("name").where("id", "=", "2").execute(),
     ours: (db) => db.select({ name: users.name }).from(users).where(eq(users.id, "2")).find(),
     result: ["Alan"],
-    difference: {
-      kind: "open",
-      reason: "An integer column refuses a string of digits. Convert it with `Number()`.",
-      error: /as integer: it is of type string/,
-    },
   },
   {
     task: "Search by a prefix",
@@ -316,7 +311,7 @@ export const cases = onDatabases([
       ).prepare("dearer").execute({ least: 19.99 * 0.9 });
     },
     async ours(db) {
-      const cents = integer().mapped({ read: (n) => n / 100, write: (n) => Math.round(n * 100) });
+      const cents = integer().scaled(100);
       const priced = table("prices", { price: cents });
       await db.createTables(priced);
       await db.insert(priced).values([{ price: 17.25 }, { price: 19.99 }]).run();
@@ -324,12 +319,6 @@ export const cases = onDatabases([
         .find({ least: 19.99 * 0.9 });
     },
     result: [19.99],
-    difference: {
-      kind: "open",
-      reason:
-        "A placeholder refuses a number that the column's mapping would round. Round the number, or do not prepare the query.",
-      error: /the mapping would round it/,
-    },
   },
   {
     task: "Stream rows",

@@ -1,13 +1,12 @@
 /**
- * Compares a `Date` with integers that count a coarser time, such as seconds. The mapping would round
- * the `Date` in its own way, and so move it past a stored value.
+ * Compares a value with integers that count in a coarser unit, such as a `Date` with seconds. The
+ * mapping would round the value in its own way, and so move it past a stored one.
  *
  * @module
  */
-import { DatabaseError } from "../errors.ts";
 import { type Codec, Sql, value } from "../sql.ts";
 import { isInteger } from "./integer_sums.ts";
-import { mappingOf } from "./mappings.ts";
+import { COMPARED_DIGITS, mappingOf, tidy } from "./mappings.ts";
 import { asDouble, constantFor } from "./units.ts";
 
 /** Moves a number of ticks to a whole one. */
@@ -20,6 +19,12 @@ function coarseTickOf(target: Sql): number | undefined {
   return tickMs !== undefined && tickMs > 1 ? tickMs : undefined;
 }
 
+/** Whether `target` has integers that are declared to count in another unit than the program's. */
+function isCoarse(target: Sql): boolean {
+  if (coarseTickOf(target) !== undefined) return true;
+  return isInteger(target) && (mappingOf(target)?.perUnit ?? 1) !== 1;
+}
+
 /** The stored value of a `Date` that lies between two values of `target`; otherwise `undefined`. */
 export function ticksOf(target: Sql, content: unknown): number | undefined {
   if (!(content instanceof Date)) return undefined;
@@ -27,27 +32,27 @@ export function ticksOf(target: Sql, content: unknown): number | undefined {
   return Number.isFinite(ticks) && !Number.isInteger(ticks) ? ticks : undefined;
 }
 
-/** Whether `given` is a placeholder whose `Date` may lie between two values of `target`. */
-export function isOpenDate(target: unknown, given: unknown): given is Sql {
+/** Whether `given` is a placeholder whose value may lie between two values of `target`. */
+export function isOpenBound(target: unknown, given: unknown): given is Sql {
   if (!(target instanceof Sql) || target.codec === undefined || !(given instanceof Sql)) {
     return false;
   }
   const [only, more] = given.chunks;
   return typeof only === "object" && only.type === "placeholder" && more === undefined &&
-    coarseTickOf(target) !== undefined;
+    isCoarse(target);
 }
 
 /**
  * The right side of a comparison with `target`, if it is a `Date` or a placeholder that the mapping
  * may round. A bound of a range is moved by `round`, so that an index still serves it.
  */
-export function dateOperand(target: Sql, given: object, round?: Rounding): Sql | undefined {
+export function boundOperand(target: Sql, given: object, round?: Rounding): Sql | undefined {
   const { codec, kind } = target;
   if (codec === undefined) return undefined;
 
   const [only, more] = given instanceof Sql ? given.chunks : [];
   if (typeof only === "object" && only.type === "placeholder" && more === undefined) {
-    if (coarseTickOf(target) === undefined) return undefined;
+    if (round === undefined || !isCoarse(target)) return undefined;
     return new Sql([{ ...only, kind, target, write: boundWrite(target, round) }], kind);
   }
 
@@ -58,17 +63,13 @@ export function dateOperand(target: Sql, given: object, round?: Rounding): Sql |
   return new Sql([{ type: "parameter", value: boundWrite(target, round)(date), kind }], kind);
 }
 
-function boundWrite(target: Sql, round: Rounding | undefined): Codec["write"] {
-  const { write } = target.codec!;
+function boundWrite(target: Sql, round: Rounding): Codec["write"] {
+  const { shape, perUnit } = mappingOf(target)!;
   return (content) => {
-    const ticks = ticksOf(target, content);
-    if (ticks === undefined) return write(content);
-    if (round !== undefined) return write(new Date(round(ticks) * coarseTickOf(target)!));
-
-    throw new DatabaseError(
-      "bad_value",
-      `Cannot use ${(content as Date).toISOString()} for a placeholder, since the mapping would ` +
-        "round it. Round it first, or write the date in place of the placeholder",
-    );
+    const stored = shape === "scaled" && typeof content === "number"
+      ? tidy(content * perUnit, COMPARED_DIGITS)
+      : ticksOf(target, content);
+    const isBetween = stored !== undefined && !Number.isInteger(stored);
+    return isBetween ? round(stored) : target.codec!.write(content);
   };
 }
