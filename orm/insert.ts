@@ -55,9 +55,10 @@ import {
   withColumn,
 } from "./sql.ts";
 import {
-  type InferInsert,
+  type ColumnsOf,
   type InferSelect,
   type InferUpdate,
+  type InsertOf,
   nameOf,
   type OrUndefined,
   TABLE,
@@ -232,10 +233,12 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    * assertEquals(await db.insert(users).values([{ name: "Ada" }, {}]).run(), 2);
    * ```
    */
-  values(rows: Written<InferInsert<T>, T> | readonly Written<InferInsert<T>, T>[]): Insert<T, Row>;
+  values(
+    rows: Written<InsertOf<ColumnsOf<T>>, T> | readonly Written<InsertOf<ColumnsOf<T>>, T>[],
+  ): Insert<T, Row>;
   /** The rows, with only the types that a select returns. */
   values(
-    rows: OrUndefined<InferInsert<T>> | readonly OrUndefined<InferInsert<T>>[],
+    rows: OrUndefined<InsertOf<ColumnsOf<T>>> | readonly OrUndefined<InsertOf<ColumnsOf<T>>>[],
   ): Insert<T, Row>;
   values(rows: unknown): Insert<T, Row> {
     refuseExtra("values", arguments, 1);

@@ -34,6 +34,7 @@ export {
   add,
   type ArithmeticOperator,
   divide,
+  type DivideOptions,
   multiply,
   round,
   subtract,
@@ -73,6 +74,7 @@ export {
   uuid,
   varchar,
 } from "./column.ts";
+export type { MappingOptions } from "./columns/mapping_options.ts";
 export { currentSetting, matchesSetting } from "./current_setting.ts";
 export { Database } from "./database.ts";
 export {
@@ -83,6 +85,7 @@ export {
   type DateUnit,
   type IntervalOperand,
 } from "./values/dates.ts";
+export { days, daysBetween, localDate } from "./values/days.ts";
 export { Delete } from "./delete.ts";
 export type { Dialect, DriverValue, JsonDialect, Wrapping } from "./dialect.ts";
 export type { ArrayKind, ScalarKind, ValueKind } from "./values/value_kind.ts";
@@ -119,6 +122,7 @@ export {
   filter,
   firstValue,
   type FrameBound,
+  greatest,
   gt,
   gte,
   ilike,
@@ -129,12 +133,14 @@ export {
   jsonGet,
   jsonHas,
   jsonLength,
+  jsonMerge,
   jsonNumber,
   type JsonStep,
   jsonText,
   lag,
   lastValue,
   lead,
+  least,
   like,
   lower,
   lt,

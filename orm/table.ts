@@ -280,20 +280,20 @@ export type KeysOf<C extends ColumnMap, M extends InsertMode> = {
 }[keyof C];
 
 /**
- * A row of these columns as an insert takes it.
+ * A row of these columns as an insert takes it. Each value may also be an `Expression`.
  *
  * @category Tables and columns
  */
-export type InsertOf<C extends ColumnMap> =
-  & { [K in KeysOf<C, "required">]: C[K]["valueType"] | Sql }
-  & { [K in KeysOf<C, "optional" | "default">]?: C[K]["valueType"] | Sql };
+export type InsertOf<C extends ColumnMap, Expression = Sql> =
+  & { [K in KeysOf<C, "required">]: C[K]["valueType"] | Expression }
+  & { [K in KeysOf<C, "optional" | "default">]?: C[K]["valueType"] | Expression };
 
 /**
- * A row of a table as an insert takes it.
+ * The values of a new row of a table. An insert also takes expressions: see {@linkcode InsertOf}.
  *
  * @category Tables and columns
  */
-export type InferInsert<T extends TableBase> = InsertOf<ColumnsOf<T>>;
+export type InferInsert<T extends TableBase> = InsertOf<ColumnsOf<T>, never>;
 
 /**
  * New values of these columns.

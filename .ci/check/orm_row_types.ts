@@ -6,6 +6,7 @@ import {
   blob,
   boolean,
   type ColumnBuilder,
+  type ColumnsOf,
   type Database,
   date,
   eq,
@@ -16,6 +17,7 @@ import {
   type InferInsert,
   type InferSelect,
   type InferUpdate,
+  type InsertOf,
   insertSchema,
   instant,
   integer,
@@ -101,13 +103,13 @@ interface Group {
 export function rowsFollowTheTable(): void {
   same<InferSelect<typeof users>, User>();
   same<InferInsert<typeof users>, {
-    id?: number | Sql;
-    name: string | Sql;
-    born?: Date | null | Sql;
-    tags?: string[] | null | Sql;
-    active?: boolean | Sql;
+    id?: number;
+    name: string;
+    born?: Date | null;
+    tags?: string[] | null;
+    active?: boolean;
   }>();
-  same<InferInsert<typeof members>, { userId: number | Sql; groupId: number | Sql }>();
+  same<InferInsert<typeof members>, { userId: number; groupId: number }>();
   same<InferUpdate<typeof users>, {
     id?: number | Sql;
     name?: string | Sql;
@@ -124,7 +126,7 @@ export function rowsFollowTheTable(): void {
 export function insertsTakeRows(): void {
   const insert = db.insert(users);
   type Rows = Parameters<typeof insert.values>[0];
-  type Row = OrUndefined<InferInsert<typeof users>>;
+  type Row = OrUndefined<InsertOf<ColumnsOf<typeof users>>>;
   same<Rows, Row | readonly Row[]>();
   const row: InferInsert<typeof users> = { name: "Ada" };
   const either = row as Rows;
@@ -333,7 +335,7 @@ export function columnsOfTimesTakeTemporal(now: Temporal.ZonedDateTime): void {
 
   // Rows, and the types that a program has written out, are those of text and dates.
   same<InferSelect<typeof talks>["day"], string>();
-  same<InferInsert<typeof talks>["createdAt"], Date | null | Sql | undefined>();
+  same<InferInsert<typeof talks>["createdAt"], Date | null | undefined>();
   let column: ColumnBuilder<string | null, "optional"> = date();
   column = text() satisfies ReturnType<typeof date>;
   table("older", { column });

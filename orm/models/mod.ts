@@ -19,6 +19,7 @@ export {
   add,
   type ArithmeticOperator,
   divide,
+  type DivideOptions,
   multiply,
   round,
   subtract,
@@ -50,6 +51,7 @@ export {
   uuid,
   varchar,
 } from "../column.ts";
+export type { MappingOptions } from "../columns/mapping_options.ts";
 export {
   dateAdd,
   type DateOptions,
@@ -58,6 +60,7 @@ export {
   type DateUnit,
   type IntervalOperand,
 } from "../values/dates.ts";
+export { days, daysBetween, localDate } from "../values/days.ts";
 export { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
 export {
   and,
@@ -83,6 +86,7 @@ export {
   filter,
   firstValue,
   type FrameBound,
+  greatest,
   gt,
   gte,
   ilike,
@@ -93,12 +97,14 @@ export {
   jsonGet,
   jsonHas,
   jsonLength,
+  jsonMerge,
   jsonNumber,
   type JsonStep,
   jsonText,
   lag,
   lastValue,
   lead,
+  least,
   like,
   lower,
   lt,

@@ -26,10 +26,15 @@ const KINDS = {
   json: [orm.json(), [{ a: 1 }, { a: 2 }, [1]]],
   label: [orm.enumeration("low", "high"), ["low", "high"]],
   list: [integer().array(), [[1], [1, 2], []]],
-  mapped: [integer().mapped({ read: (n) => `#${n}`, write: (s: string) => +s.slice(1) }), [
-    "#9",
-    "#10",
-  ]],
+  mapped: [
+    integer().mapped({ read: (n) => `#${n}`, write: (s: string) => +s.slice(1) }, {
+      keepsOrder: true,
+    }),
+    [
+      "#9",
+      "#10",
+    ],
+  ],
   always: [integer().notNull(), [1, 2]],
 } as unknown as Record<string, [orm.ColumnBuilder<unknown, "optional">, unknown[]]>;
 

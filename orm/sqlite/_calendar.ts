@@ -89,6 +89,12 @@ export function addToMoment(moment: Moment, span: Interval, zone: string): Momen
   return { timeMs, microseconds };
 }
 
+/** The day on which a moment falls in a zone. */
+export function dayInZone({ timeMs }: Moment, zone: string): string | bigint {
+  const localMs = timeMs + findTimeZone(zone)!.offsetAt(timeMs);
+  return storedMoment({ timeMs: localMs, microseconds: 0 }, "date");
+}
+
 /** The start of the unit of `dateTrunc()` that a moment lies in. */
 export function truncateMoment({ timeMs }: Moment, unit: string, zone: string): Moment {
   const unitMs = CLOCK_UNITS_MS[unit];

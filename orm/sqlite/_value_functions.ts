@@ -1,6 +1,7 @@
 /** The functions by which SQLite casts, sorts and calculates with dates, intervals and JSON. */
 import { messageOf } from "../../_internal/message_of.ts";
 import { decimalKey, roundToDigits, SEPARATOR, withoutKey, writeDecimal } from "../base/decimal.ts";
+import { parseExactly, stringifyExactly } from "../base/json_numbers.ts";
 import { intervalLength } from "../values/times.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 import { Interval } from "../wire/values.ts";
@@ -8,6 +9,7 @@ import {
   addIntervals,
   addToMoment,
   boundOf,
+  dayInZone,
   intervalOf,
   type Moment,
   momentOf,
@@ -64,6 +66,13 @@ function resultOf(moment: Moment, kind: Stored): Stored {
   return storedMoment(moment, kind === "date" || kind === "instant" ? kind : "timestamp");
 }
 
+/** PostgreSQL's `||`: it merges two objects, and joins anything else into an array. */
+function mergeJson(...texts: string[]): unknown {
+  const sides = texts.map((text) => parseExactly(text));
+  const areObjects = texts.every((text) => text.trimStart().startsWith("{"));
+  return areObjects ? { ...sides[0] as object, ...sides[1] as object } : sides.flat();
+}
+
 /** The functions by their names. None of them throws, and none is given NULL. */
 export const VALUE_FUNCTIONS: Readonly<Record<string, ValueFunction>> = {
   without_key: (value) => typeof value === "string" ? withoutKey(value) : value,
@@ -89,6 +98,14 @@ export const VALUE_FUNCTIONS: Readonly<Record<string, ValueFunction>> = {
     (value) => `Cannot truncate ${shown(value)} on SQLite`,
     (value, kind, unit, zone) =>
       resultOf(truncateMoment(momentOf(value, String(kind)), String(unit), String(zone)), kind),
+  ),
+  moment_day: /* @__PURE__ */ checked(
+    (value) => `Cannot find the day of ${shown(value)} on SQLite`,
+    (value, kind, zone) => dayInZone(momentOf(value, String(kind)), String(zone)),
+  ),
+  json_merge: /* @__PURE__ */ checked(
+    (left, right) => `Cannot merge ${shown(left)} and ${shown(right)} on SQLite`,
+    (left, right) => stringifyExactly(mergeJson(String(left), String(right)))!,
   ),
   moment_bound: /* @__PURE__ */ lenient((value, from, to) =>
     boundOf(momentOf(value, String(from)), to as ValueKind)

@@ -79,6 +79,8 @@ const OWN: Readonly<Record<string, string>> = {
   cast_value: "use this cast()",
   moment_add: "add to a date in a time zone, or add anything but constant milliseconds,",
   moment_trunc: "use dateTrunc() with a time zone",
+  moment_day: "use localDate()",
+  json_merge: "merge JSON",
   moment_bound: "compare times of different precision",
   interval_add: "calculate with intervals",
   interval_days: "calculate with intervals",

@@ -11,7 +11,7 @@ import { areTied } from "../columns/references.ts";
 import type { Dialect } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { dialectText, Sql } from "../sql.ts";
-import { attempt, haveOneMapping, isNumberKind, samplesOf } from "../values/mappings.ts";
+import { attempt, isNumberKind, storeAlike } from "../values/mappings.ts";
 import { familyOf, identityOfPart, type Key } from "./relation_keys.ts";
 import type { Side } from "./relation_pairing.ts";
 
@@ -143,33 +143,9 @@ export function keysForRelated(
   return { side, keys };
 }
 
-/** Stored values that a column's mapping takes, and what it reads. */
-function readableSamples(column: Column): { stored: unknown; content: unknown }[] {
-  return (column.definition.values ?? samplesOf(column))
-    .map((stored) => ({ stored, content: attempt(() => read(column, stored)) }))
-    .filter(({ content }) => content !== undefined && content !== null);
-}
-
-/** Whether samples show that the stored values of two columns are the ones to pair. */
-function pairsAsStored(own: Column, related: Column, dialect: Dialect): boolean {
-  if (areTied(own, related) || haveOneMapping(own, related)) return true;
-
-  const [samples, others] = [readableSamples(own), readableSamples(related)];
-  if (samples.length === 0) return false;
-  if (samples.every(({ stored, content }) => agreeOn(own, related, stored, content))) return true;
-
-  // Values of different types, such as an object and a plain ID, are never equal in the program.
-  const parts = samples.map(({ stored }) =>
-    familyOf(own) ? stored : dialect.encode(own.kind!, stored)
-  );
-  const type = typeOf(samples[0]!.content);
-  return (type === "object" || others.every(({ content }) => typeOf(content) !== type)) &&
-    convertParts(parts, own, related, dialect) === undefined;
-}
-
 /**
- * A condition that pairs keys by their stored values. Where that misses rows which the program's
- * values pair, it fails with `bad_query` when it is compiled.
+ * A condition that pairs keys by their stored values. Unless the columns are declared to store a
+ * value alike, it fails with `bad_query` when it is compiled.
  */
 export function pairedInSql(
   condition: Sql,
@@ -178,10 +154,10 @@ export function pairedInSql(
 ): Sql {
   if (own.every(({ codec }, at) => codec === related[at]!.codec)) return condition;
 
-  const check = dialectText((dialect) => {
+  const check = dialectText(() => {
     for (const [at, first] of own.entries()) {
       const second = related[at]!;
-      if (first.codec === second.codec || pairsAsStored(first, second, dialect)) continue;
+      if (storeAlike(first, second) || areTied(first, second)) continue;
       throw new DatabaseError(
         "bad_query",
         `Cannot pair ${first.table}.${first.name} with ${second.table}.${second.name} in SQL: ` +

@@ -97,12 +97,13 @@ databaseTest("an upsert follows the rules of an update", async (db) => {
 databaseTest("`divide()` truncates a sum of integers", async (db) => {
   await addUsers(db);
   const total = sum(users.id);
-  const fields = { half: divide(total, 2), negative: divide(add(total, -14), 2) };
+  const drop = { keepFraction: false };
+  const fields = { half: divide(total, 2, drop), negative: divide(add(total, -14), 2, drop) };
   assertEquals(await db.select(fields).from(users).first(), { half: 3, negative: -3 });
   const named = db.select({ total }).from(users).as("named");
   const query = db.select({
-    half: divide(named.total, 2),
-    share: divide(users.id, named.total as Sql<number>),
+    half: divide(named.total, 2, drop),
+    share: divide(users.id, named.total as Sql<number>, drop),
   });
   assertEquals(await query.from(named).crossJoin(users).first(), { half: 3, share: 0 });
 });

@@ -257,7 +257,7 @@ databaseTest("a clause that would miss the second select of a union is refused",
 });
 
 databaseTest("A union of cents and fractions of them is read in the program's unit", async (db) => {
-  const cents = integer().mapped({ read: (n) => n / 100, write: (n) => Math.round(n * 100) });
+  const cents = integer().scaled(100);
   const teas = table("teas", { price: cents });
   await db.createTables(teas);
   await db.insert(teas).values({ price: 1.5 }).run();

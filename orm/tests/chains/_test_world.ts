@@ -3,8 +3,7 @@
 import * as orm from "../../mod.ts";
 
 const { integer, table, text, timestamp } = orm;
-const per = (factor) =>
-  integer().mapped({ read: (n) => n / factor, write: (n) => Math.round(n * factor) });
+const per = (factor) => integer().scaled(factor);
 
 export const docs = table("docs", {
   tenant: text().notNull(),
