@@ -57,7 +57,7 @@ export function readMapping(kind: ValueKind, options: MappingOptions): Mapping {
 /** The conversion of a column that stores `scale` times the program's number. */
 export function scaledColumnCodec(kind: ValueKind, scale: number): Codec<number> {
   return {
-    // A scale such as 0.1 is no exact double, and would leave noise in whole numbers.
+    // A scale such as 0.1 is not an exact double, and leaves noise in whole numbers.
     read: (stored) => scale < 1 ? tidy(Number(stored) / scale) : Number(stored) / scale,
     write(given) {
       const stored = given * scale;

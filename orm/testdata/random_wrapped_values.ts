@@ -112,7 +112,7 @@ export async function checkWrappedValues(orm, db, choices) {
   const tableOf = (column) => orm.table("cells", { id: orm.integer(), x: column(), y: column() });
   const [plain, mapped] = [
     tableOf(declare),
-    tableOf(() => declare().mapped({ read, write }, declared)),
+    tableOf(() => declare().mapped(WRAPPERS[mapping], declared)),
   ];
 
   const cells = [...values, null];

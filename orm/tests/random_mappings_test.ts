@@ -22,7 +22,7 @@ import * as arithmetic from "../values/arithmetic.ts";
 import { dateAdd, dateSubtract, dateTrunc } from "../values/dates.ts";
 
 const REFUSED_READS_PERCENT = 19.2;
-const REFUSED_ARITHMETIC_PERCENT = 17.3;
+const REFUSED_ARITHMETIC_PERCENT = 9.6;
 
 /** These take conditions, orders, a plain text or nothing, or only prepare another's operand. */
 const WITHOUT_COLUMN = [

@@ -51,7 +51,8 @@ const MAX_DENOMINATOR = 3_600;
 /** The digits after the point that count, where a double is converted to whole stored units. */
 const CONVERTED_DIGITS = 7;
 
-const MAPPED_APART = "they may store a value in different ways. Give both columns one mapping, " +
+const MAPPED_APART =
+  "they may store a value in different ways. Give mapped() one object for both, " +
   "or declare their units or a foreign key";
 
 /** Expressions other than columns whose numbers the program reads as they are. */
