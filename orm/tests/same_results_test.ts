@@ -11,7 +11,7 @@ import { allowQueries, POSITIONS, prepare, things } from "../testdata/expression
 import { AGGREGATES, Drawer, SCALARS, WINDOW_FUNCTIONS } from "../testdata/random_expressions.ts";
 
 const EXPRESSIONS_PER_SEED = 150;
-const REFUSED_PERCENT = 2;
+const REFUSED_PERCENT = 2.7;
 /** Among fewer expressions of fresh seeds, a function or the share may be missed by chance. */
 const MIN_SAMPLE = 5_000;
 const MAX_REFUSED_SHARE = 1 / 20;

@@ -236,25 +236,28 @@ databaseTest("A key that refers to another table must be given", async (db) => {
 
 const cents = () => integer().scaled(100);
 
-databaseTest("A placeholder is compared exactly, and refuses what a sum would round", async (db) => {
-  const lines = table("lines", { price: cents(), state: orm.enumeration("draft", "sent") });
-  await db.createTables(lines);
-  const given = orm.placeholder<never>("given");
-  await db.insert(lines).values({ price: given, state: "sent" }).prepare().run({ given: 19.991 });
+databaseTest(
+  "A placeholder is compared exactly, and refuses what a sum would round",
+  async (db) => {
+    const lines = table("lines", { price: cents(), state: orm.enumeration("draft", "sent") });
+    await db.createTables(lines);
+    const given = orm.placeholder<never>("given");
+    await db.insert(lines).values({ price: given, state: "sent" }).prepare().run({ given: 19.991 });
 
-  const prices = db.select({ price: lines.price }).from(lines);
-  const atLeast = prices.where(orm.gte(lines.price, given)).prepare();
-  assertEquals(await atLeast.find({ given: 0.1 + 0.2 }), [{ price: 19.99 }]);
-  assertEquals(await atLeast.find({ given: 19.991 }), []);
+    const prices = db.select({ price: lines.price }).from(lines);
+    const atLeast = prices.where(orm.gte(lines.price, given)).prepare();
+    assertEquals(await atLeast.find({ given: 0.1 + 0.2 }), [{ price: 19.99 }]);
+    assertEquals(await atLeast.find({ given: 19.991 }), []);
 
-  const raised = db.select({ price: orm.add(lines.price, given) }).from(lines).prepare();
-  assertEquals(await raised.find({ given: 0.01 }), [{ price: 20 }]);
-  assertEquals(await codeOf(() => raised.find({ given: 0.004 })), "bad_value");
+    const raised = db.select({ price: orm.add(lines.price, given) }).from(lines).prepare();
+    assertEquals(await raised.find({ given: 0.01 }), [{ price: 20 }]);
+    assertEquals(await codeOf(() => raised.find({ given: 0.004 })), "bad_value");
 
-  const since = prices.where(orm.gte(lines.state, given)).prepare();
-  assertEquals(await since.find({ given: "draft" }), [{ price: 19.99 }]);
-  assertEquals(await codeOf(() => since.find({ given: "snet" })), "bad_value");
-});
+    const since = prices.where(orm.gte(lines.state, given)).prepare();
+    assertEquals(await since.find({ given: "draft" }), [{ price: 19.99 }]);
+    assertEquals(await codeOf(() => since.find({ given: "snet" })), "bad_value");
+  },
+);
 
 databaseTest("A query's number is stored in the unit of a mapped column", async (db) => {
   const lines = table("lines", { count: integer(), total: cents() });
