@@ -138,6 +138,9 @@ export interface StoreReader {
   /**
    * The time at which the leader took the last command, in epoch milliseconds, by the median of the
    * voters' clocks. It goes back only if that has gone back by over 10 seconds.
+   *
+   * In a read it is 0 before the first command, and moves on without commands only while an entry
+   * can expire.
    */
   readonly nowMs: number;
   /**
