@@ -5,7 +5,7 @@ import { Waiters } from "../_internal/sync/waiters.ts";
 import { copyArguments, withInstances } from "./codecs/copy_arguments.ts";
 import { measureValue } from "./codecs/measure_value.ts";
 import { fixedItems, startIds } from "./connection/call_frame.ts";
-import { markStart } from "./connection/start_position.ts";
+import { currentPositions, markStart } from "./connection/start_position.ts";
 import { runningCall } from "./context.ts";
 import { RpcError } from "./rpc_error.ts";
 import { shutdownSignal } from "./shutdown_signal.ts";
@@ -57,6 +57,8 @@ interface KeptEvent<Data> {
 }
 
 const DEFAULT_MAX_BYTES = 64 * 2 ** 20;
+/** The position of a quiet subscriber lags by up to two checkpoints, and has to stay in the history. */
+const CHECKPOINTS_IN_HISTORY = 8;
 const RULES = {
   maxEvents: "positive",
   maxBytes: "positive",
@@ -198,16 +200,24 @@ export class EventFeed<Data> {
     /** Ends the stream, which throws the signal's reason. @default {the call's `shutdownSignal()`} */
     signal?: AbortSignal;
   } = {}): AsyncGenerator<FeedEvent<Data>, never, undefined> {
+    return this.#after(lastId, options);
+  }
+
+  #after(
+    lastId: number | undefined,
+    options: { signal?: AbortSignal },
+    toPosition: (id: number) => unknown = (id) => id,
+  ): AsyncGenerator<FeedEvent<Data>, never, undefined> {
     const { signal } = checkOptions("after()", options, { signal: "signal" });
     if (lastId !== undefined && !(Number.isSafeInteger(lastId) && lastId >= 0)) {
       throw new RpcError("invalid_argument", "The last id must be an integer from 0 on");
     }
 
-    if (lastId !== undefined) return this.#follow(lastId, signal);
-    if (this.#snapshot !== undefined) return this.#follow(-1, signal);
+    if (lastId !== undefined) return this.#follow(lastId, signal, toPosition);
+    if (this.#snapshot !== undefined) return this.#follow(-1, signal, toPosition);
 
     // `subscribe()` resumes from here if it is interrupted before the first event.
-    const events = this.#follow(this.#lastId, signal);
+    const events = this.#follow(this.#lastId, signal, toPosition);
     markStart(events, this.#lastId);
     return events;
   }
@@ -234,7 +244,9 @@ export class EventFeed<Data> {
     signal?: AbortSignal;
   } = {}): AsyncGenerator<FeedEvent<Data, string>, void, undefined> {
     checkValue("afterInEpoch()", "epoch", epoch, "string");
-    if (lastId === undefined) return inEpoch(epoch, this.after(undefined, options));
+    const after = (id?: number) =>
+      inEpoch(epoch, this.#after(id, options, (at) => `${epoch}:${at}`));
+    if (lastId === undefined) return after();
 
     const parts = typeof lastId === "string" ? ID_IN_EPOCH.exec(lastId)?.groups : undefined;
     if (parts === undefined) {
@@ -243,8 +255,8 @@ export class EventFeed<Data> {
         "The last id must be an epoch, a colon and an integer",
       );
     }
-    if (parts.epoch === epoch) return inEpoch(epoch, this.after(Number(parts.id), options));
-    if (this.#snapshot !== undefined) return inEpoch(epoch, this.after(undefined, options));
+    if (parts.epoch === epoch) return after(Number(parts.id));
+    if (this.#snapshot !== undefined) return after();
     throw new RpcError("not_found", `The event ${lastId} is of another epoch`);
   }
 
@@ -257,8 +269,11 @@ export class EventFeed<Data> {
   async *#follow(
     seenId: number,
     signal: AbortSignal | undefined,
+    toPosition: (id: number) => unknown,
   ): AsyncGenerator<FeedEvent<Data>, never, undefined> {
     if (signal === undefined && runningCall() !== undefined) signal = shutdownSignal();
+    const positions = currentPositions();
+    let sinceCheckpoint = 0;
 
     while (true) {
       signal?.throwIfAborted();
@@ -271,7 +286,12 @@ export class EventFeed<Data> {
 
       const event = hasMissed ? this.#wholeState(seenId) : this.#next(seenId);
       seenId = event.id;
+      positions?.read(toPosition(seenId));
       yield event;
+
+      if (++sinceCheckpoint < this.#history.length / CHECKPOINTS_IN_HISTORY) continue;
+      sinceCheckpoint = 0;
+      positions?.checkpoint(toPosition(seenId));
     }
   }
 

@@ -18,7 +18,7 @@ export { eitherSignal } from "./balancing/outer_call.ts";
 export { type BalancePolicy, type Candidate, roundRobin } from "./balance.ts";
 export { CircuitBreaker, type CircuitBreakerOptions } from "./circuit_breaker.ts";
 export { isPublicError } from "./calls/is_public_error.ts";
-export { markStart } from "./connection/start_position.ts";
+export { currentPositions, markStart } from "./connection/start_position.ts";
 export { inCall, type RpcContext, runningCall } from "./context.ts";
 export type { Endpoint, Resolver } from "./endpoint.ts";
 export { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection.ts";

@@ -4,7 +4,7 @@ import { checkOptions, checkValue } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
-import { startIds } from "./connection/call_frame.ts";
+import { passedIds, startIds } from "./connection/call_frame.ts";
 
 /**
  * Options of {@linkcode subscribe}.
@@ -71,6 +71,8 @@ export async function* subscribe<Id, Item extends { readonly id: Id }>(
   options = checkOptions("subscribe()", options, RULES);
   const { signal, retries = Infinity, maxBackoffMs = 2_000, onRetry } = options;
   let { lastId } = options;
+  /** A position after `lastId`, up to which the server had nothing to send. */
+  let passedId: Id | undefined;
   let failures = 0;
 
   while (true) {
@@ -86,14 +88,25 @@ export async function* subscribe<Id, Item extends { readonly id: Id }>(
         // Without an id, a resumed stream would repeat or miss items.
         if (item?.id === undefined) throw new TypeError("Cannot subscribe: an item has no id");
         lastId = item.id;
+        passedId = undefined;
+        passedIds.delete(items);
         failures = 0;
         yield item;
       }
       return;
     } catch (error) {
       signal?.throwIfAborted();
+      if (passedId !== undefined && error instanceof RpcError && error.code === "not_found") {
+        lastId = passedId;
+        passedId = undefined;
+        continue;
+      }
+
       if (!isInterruption(error) || failures >= retries) throw error;
-      if (items !== undefined) lastId ??= startIds.get(items) as Id | undefined;
+      if (items !== undefined) {
+        lastId ??= startIds.get(items) as Id | undefined;
+        passedId = passedIds.get(items) as Id | undefined ?? passedId;
+      }
       callSafely(() => onRetry?.(error));
     } finally {
       signal?.removeEventListener("abort", cancel);

@@ -1,16 +1,20 @@
 /** Follows the history of a state, for `ReplicatedStore.watch()`. */
 import { compareBytes } from "../../kv/internal.ts";
 import type { Codec, Namespace, NamespaceRange } from "../../kv/mod.ts";
+import { currentPositions } from "../../rpc/internal.ts";
 import { RaftError } from "../errors.ts";
 import type { HistoryRecord, Write } from "./_history.ts";
 import type { StoreChange, StoreEvent } from "./types.ts";
 
 /** A watcher of a quiet range hears of its position this often, so that it can still resume from it. */
 const PROGRESS_MS = 60_000;
+/** The position of a quiet subscriber lags by up to two checkpoints, and has to stay in the history. */
+const CHECKPOINTS_IN_HISTORY = 8;
 const EVENT_ID = /^(?<epoch>[0-9a-f]+):(?<index>\d+)$/;
 
 export interface WatchHost {
   readonly epoch: string;
+  readonly historyMs: number;
   monotonic(): number;
   readHistory(after: number): HistoryRecord[];
   /** Resolves when there may be more records. Rejects if the watch has to end. */
@@ -55,10 +59,18 @@ export async function* follow<K, V>(
   after: number,
   select: (writes: readonly Write[]) => StoreChange<K, V>[],
 ): AsyncGenerator<StoreEvent<K, V>, never, undefined> {
+  const positions = currentPositions();
+  const checkpointMs = Math.min(PROGRESS_MS, host.historyMs / CHECKPOINTS_IN_HISTORY);
   let toldAtMs = host.monotonic();
+  let checkpointAtMs = toldAtMs;
   try {
     while (true) {
       host.check();
+      if (host.monotonic() - checkpointAtMs >= checkpointMs) {
+        checkpointAtMs = host.monotonic();
+        positions?.checkpoint(`${host.epoch}:${after}`);
+      }
+
       const records = host.readHistory(after);
       if (records.length === 0) await host.wait();
 
@@ -67,7 +79,9 @@ export async function* follow<K, V>(
         const changes = select(writes);
         if (changes.length === 0 && host.monotonic() - toldAtMs < PROGRESS_MS) continue;
         toldAtMs = host.monotonic();
-        yield { id: `${host.epoch}:${index}`, index, changes };
+        const id = `${host.epoch}:${index}`;
+        positions?.read(id);
+        yield { id, index, changes };
         host.check();
       }
     }

@@ -181,6 +181,11 @@ export class KvStateMachine<Command, Result>
     return this.#program.version;
   }
 
+  /** @internal The time for which writes are kept for watchers. */
+  get historyMs(): number {
+    return this.#program.historyMs;
+  }
+
   /** @internal The database in use, which a transfer replaces. */
   get state(): State {
     return this.#openState;

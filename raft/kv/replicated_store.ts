@@ -302,6 +302,7 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
       const events = follow(
         {
           epoch,
+          historyMs: this.#machine.historyMs,
           translate,
           monotonic: () => this.#clock.monotonic(),
           readHistory: (index) => this.#machine.state.readHistory(index),

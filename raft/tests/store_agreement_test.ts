@@ -299,3 +299,38 @@ ifAllowed.test("RPC calls and subscriptions move on from a member that has stopp
   }
   assertEquals(keys, ["a", "b", "c", "d"]);
 });
+
+ifAllowed.test("a quiet subscriber behind a filter resumes after the history has expired", async () => {
+  await using stores = new Stores({ apply });
+  const store = await stores.start(1n, { members: ALONE.members });
+  let readKey;
+  const Values = {
+    async *mine(after) {
+      for await (const event of await store.watch("values", { ...JSON_VALUES, after })) {
+        readKey = event.changes[0].key;
+        if (readKey === "restart") await restart();
+        if (readKey.startsWith("ada")) yield event;
+      }
+    },
+  };
+  let restart = () => {
+    restart = () => {};
+    throw new RpcError("unavailable", "The server is restarting");
+  };
+  await using server = await RpcServer.start({ port: 0, services: { Values } });
+  await using client = await BalancedClient.connect([server.url]);
+  const lastId = await store.read((tx) => tx.index, PATIENT);
+  const events = subscribe(client.service("Values").mine, { lastId });
+  await store.propose({ put: "ada 1" }, PATIENT);
+  assertEquals((await events.next()).value.changes[0].key, "ada 1");
+
+  for (let i = 0; i < 12; i++) {
+    stores.skippedMs += 600_000;
+    await store.propose({ put: `bob ${i}` }, PATIENT);
+    await until(() => readKey === `bob ${i}`);
+  }
+  await store.propose({ put: "restart" }, PATIENT);
+  await store.propose({ put: "ada 2" }, PATIENT);
+  assertEquals((await events.next()).value.changes[0].key, "ada 2");
+  await events.return();
+});

@@ -67,5 +67,8 @@ export function isStream(value: unknown): value is AsyncIterable<unknown> | Iter
  */
 export const startIds: WeakMap<object, unknown> = /* @__PURE__ */ new WeakMap();
 
+/** The id up to which a stream's source has got without an item: the content of its latest `PONG`. */
+export const passedIds: WeakMap<object, unknown> = /* @__PURE__ */ new WeakMap();
+
 /** For an item of an `EventFeed` that holds instances of classes: a copy with their fields as they were published. */
 export const fixedItems: WeakMap<object, object> = /* @__PURE__ */ new WeakMap();

@@ -10,6 +10,7 @@ import {
   isStream,
   MAGIC,
   MAX_NAME_BYTES,
+  passedIds,
   Refusal,
   Release,
   ResultKind,
@@ -474,7 +475,9 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
         return;
       case Frame.PONG: {
         const receiver = this.#pending.get(id)?.receiver;
-        if (receiver && reader.pos < reader.end) startIds.set(receiver, readMessagePack(reader));
+        if (!receiver || reader.pos === reader.end) return;
+        passedIds.set(receiver, readMessagePack(reader));
+        if (!startIds.has(receiver)) startIds.set(receiver, passedIds.get(receiver));
         return;
       }
       case Frame.GOAWAY:

@@ -13,7 +13,7 @@ import {
   startIds,
   VERSION,
 } from "./call_frame.ts";
-import { listenForStart } from "./start_position.ts";
+import { StreamPositions } from "./start_position.ts";
 import {
   CallRunner,
   checkMetadata,
@@ -500,15 +500,14 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     channel.end(start);
     call.sender = new StreamSender(this, call.id, 0, call.known.response, call);
 
-    let hasStart = startIds.has(source);
-    const sendStart = (id: unknown) => {
-      if (hasStart || call.ended || channel.closed) return;
-      hasStart = true;
+    const sendPosition = (id: unknown) => {
+      if (call.ended || channel.closed) return;
       const frame = channel.begin(Frame.PONG, call.id);
       writeMessagePack(channel.writer, id);
       channel.end(frame);
     };
-    void call.sender.send(source, (pull) => listenForStart(sendStart, pull)).then((failure) => {
+    const positions = new StreamPositions(sendPosition, { hasStart: startIds.has(source) });
+    void call.sender.send(source, positions).then((failure) => {
       if (call.ended) return;
       if (failure !== undefined) call.traced?.reject(failure.error);
       this.forget(call, failure !== undefined);

@@ -91,10 +91,10 @@ export class StreamSender {
     this.#message = message;
   }
 
-  /** Sends all items; resolves when that is done or not wanted any more, with the error if the source failed. `aroundFirst` runs the request for the first item. */
+  /** Sends all items; resolves when that is done or not wanted any more, with the error if the source failed. */
   async send(
     source: AsyncIterable<unknown> | Iterable<unknown>,
-    aroundFirst?: <Result>(pull: () => Result) => Result,
+    positions?: { pull<Result>(next: () => Result): Result; sent(item: unknown): void },
   ): Promise<{ error: unknown } | undefined> {
     const { channel } = this.#host;
     try {
@@ -109,8 +109,7 @@ export class StreamSender {
           continue;
         }
         // A generator's body runs in here.
-        const pending = this.#inSource(() => aroundFirst ? aroundFirst(pull) : pull());
-        aroundFirst = undefined;
+        const pending = this.#inSource(() => positions ? positions.pull(pull) : pull());
         this.#pending = pending;
         const next = await pending;
         if (this.#stopped) return;
@@ -122,6 +121,7 @@ export class StreamSender {
           return;
         }
         this.#creditBytes -= this.#item(next.value) + ITEM_BYTES;
+        positions?.sent(next.value);
       }
     } catch (error) {
       if (this.#stopped || channel.closed) return;
