@@ -44,8 +44,11 @@ export interface AppRequest<PathParameters = any, Variables = any> extends Reque
    * The body as JSON. An integer from 2^53 on becomes a `bigint`. With `{ bigint: false }` it is
    * rounded to a number, as by `JSON.parse()`.
    */
-  // deno-lint-ignore no-explicit-any
-  json(options?: { bigint?: boolean }): Promise<any>;
+  json(options?: {
+    /** Whether an integer from 2^53 on becomes a `bigint`. @default {true} */
+    bigint?: boolean;
+    // deno-lint-ignore no-explicit-any
+  }): Promise<any>;
   /** The result of a Hono validator that {@linkcode fromHono} has adapted, such as that for `"json"`. */
   valid<Target extends string, Data = Variables[`~valid ${Target}` & keyof Variables]>(
     target: Target,
