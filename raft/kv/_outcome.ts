@@ -29,20 +29,6 @@ const KNOWN_CLASSES: readonly ErrorClass[] = [
   RpcError,
 ];
 
-// The parts of a list of three in version 15 of V8's serialization, which `structured` is.
-const LIST_START = [0xff, 15, 0x41, 3];
-const LIST_END = [0x24, 0, 3];
-const RESULT_TEXT = [0x22, 6, ...codecs.utf8.encode("result")];
-const DOUBLE_TAG = 0x4e;
-const CONSTANT_TAGS = new Map<unknown, number>([
-  [undefined, 0x5f],
-  [null, 0x30],
-  [true, 0x54],
-  [false, 0x46],
-]);
-const double = new Float64Array(1);
-const doubleBytes = new Uint8Array(double.buffer);
-
 /** Returns undefined if `run` throws, as any look at a thrown value may, through a getter or a proxy. */
 function attempt<Value>(run: () => Value): Value | undefined {
   try {
@@ -94,15 +80,6 @@ function encodeThrown(digest: number, thrown: unknown, keepsFields: boolean): Ui
   return (keepsFields ? attempt(encodeAll) : undefined) ?? codecs.structured.encode(parts);
 }
 
-/** Writes the simplest results by hand: V8's serializer took an eighth of the time of a small command. */
-function encodeResult(digest: number, result: unknown): Uint8Array {
-  const tag = CONSTANT_TAGS.get(result);
-  if (tag === undefined) return codecs.structured.encode([digest, "result", result]);
-
-  double[0] = digest;
-  return Uint8Array.of(...LIST_START, DOUBLE_TAG, ...doubleBytes, ...RESULT_TEXT, tag, ...LIST_END);
-}
-
 /** Throws for a result that cannot be stored, but never for what a command has thrown. */
 export function encodeOutcome(
   digest: number,
@@ -110,7 +87,7 @@ export function encodeOutcome(
   { keepsFields }: { keepsFields: boolean },
 ): Uint8Array {
   if (!outcome.ok) return encodeThrown(digest, outcome.error, keepsFields);
-  return encodeResult(digest, outcome.result);
+  return codecs.structured.encode([digest, "result", outcome.result]);
 }
 
 /** Returns the outcome of a command whose id has a stored outcome. */
