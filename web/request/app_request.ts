@@ -43,6 +43,16 @@ export interface AppRequest<PathParameters = any, Variables = any> extends Reque
   /**
    * The body as JSON. An integer from 2^53 on becomes a `bigint`. With `{ bigint: false }` it is
    * rounded to a number, as by `JSON.parse()`.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().post("/", async (c) => c.json(await c.req.json({ bigint: false })));
+   * const response = await app.request("/", { method: "POST", body: '{"wei":2000000000000000000}' });
+   * assertEquals(await response.json(), { wei: 2e18 });
+   * ```
    */
   json(options?: {
     /** Whether an integer from 2^53 on becomes a `bigint`. @default {true} */
