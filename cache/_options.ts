@@ -69,4 +69,7 @@ function isPlainlyValid(options: LoadOptions): boolean {
 }
 
 /** The options of a `HashRing`, which a `PeerPool` takes too. */
-export const RING_RULES = { replicas: integer(1, 10_000), hash: "function" } as const;
+export const RING_RULES = {
+  replicas: /* @__PURE__ */ integer(1, 10_000),
+  hash: "function",
+} as const;

@@ -381,7 +381,7 @@ export class Group {
     };
     // Without a signal, nothing tells whether the peer that asked is still there.
     return signal === undefined
-      ? this.#ownFlights.runInBackground(key, load, PATIENCE_MS)
+      ? this.#ownFlights.run(key, load, undefined, PATIENCE_MS)
       : this.#ownFlights.run(key, load, signal);
   }
 

@@ -8,6 +8,7 @@ import { checkLoadedTtl, ENTRY_RULES, LOAD_RULES } from "./_options.ts";
 import type { Cache, Loader, LoadOptions } from "./cache.ts";
 import type { CacheEngine } from "./engine/cache_engine.ts";
 import type { Frozen } from "./frozen.ts";
+import type { Flight } from "./singleflight.ts";
 import type { CacheStore } from "./tiered/cache_store.ts";
 import { chooseTier, claimKeys } from "./tiered/choose_tier.ts";
 import { Copies, type RunningLoad } from "./tiered/copies.ts";
@@ -24,7 +25,14 @@ import { LoadLocks } from "./tiered/load_locks.ts";
 import { type Notice, Notices } from "./tiered/notices.ts";
 import { handOut } from "./tiered/read_only.ts";
 import type { RedisStoreClient } from "./tiered/redis_tier.ts";
-import { hasLeftTags, joinTags, lacksTags, type Tags, tagsOf } from "./tiered/requested_tags.ts";
+import {
+  hasLeftTags,
+  joinTags,
+  lacksTags,
+  type Tags,
+  tagsFor,
+  tagsOf,
+} from "./tiered/requested_tags.ts";
 import { type Found, type LoadTerms, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
 import { nameOf, type Written } from "./tiered/tier.ts";
@@ -122,8 +130,8 @@ export interface TieredEntryOptions {
  */
 export interface TieredLoadOptions<V> extends LoadOptions<Frozen<V>> {
   /**
-   * The entry's tags, or a function that computes them from the loaded value. With a function, a load
-   * during which any tag is invalidated caches nothing.
+   * The entry's tags, or a function that computes them from a loaded or cached value. With a function,
+   * a load during which any tag is invalidated caches nothing.
    *
    * @default {none}
    */
@@ -312,7 +320,7 @@ export class TieredCache<K, V> implements Disposable {
     const copy = engine.get(key);
     if (copy !== undefined) return handOut<V>(copy);
 
-    const read = await reads.runInBackground(key, async (flight) => {
+    const read = async (flight: Flight): Promise<V | undefined> => {
       const starting = this.#notices?.starting;
       if (starting !== undefined) await starting;
 
@@ -326,8 +334,8 @@ export class TieredCache<K, V> implements Disposable {
       const isKept = ttlMs > 0 && lease.isHeld && !flight.forgotten && !this.#notices?.isClosed;
       if (isKept) this.#copies.keep(key, value, ttlMs, tagsOf(found));
       return value;
-    }, READ_PATIENCE_MS);
-    return handOut(read);
+    };
+    return handOut(await reads.run(key, read, undefined, READ_PATIENCE_MS));
   }
 
   /**
@@ -357,8 +365,15 @@ export class TieredCache<K, V> implements Disposable {
   ): Promise<Frozen<V>> {
     if (options !== undefined) options = checkOptions("getOrLoad()", options, LOADING_RULES);
     const loader = load as Loader<K, V>;
-    const terms = options === undefined ? this.#termsOf(options) : this.#loadTermsOf(options);
+    const terms: LoadTerms<V> = options === undefined
+      ? this.#termsOf(options)
+      : this.#loadTermsOf(options);
     if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
+    try {
+      if (terms.tagsOf !== undefined) this.#copies.requireTagsOf(key, terms.tagsOf);
+    } catch (error) {
+      return Promise.reject(error);
+    }
 
     const { engine } = this.#copies;
     const outer = enclosingLeases();
@@ -366,7 +381,7 @@ export class TieredCache<K, V> implements Disposable {
       return this.#getOrLoadInLoader(key, loader, terms, { ...options } as LoadOptions, outer);
     }
 
-    const isUsable = engine.isUpToDate(key);
+    const isUsable = engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0);
     const copy = isUsable && !options?.signal?.aborted ? engine.get(key) : undefined;
     if (copy !== undefined) return Promise.resolve(handOut<V>(copy));
 
@@ -502,7 +517,9 @@ export class TieredCache<K, V> implements Disposable {
 
     const copyMs = this.#copies.engine.freshMs(key);
     const isUsable = found.freshMs > (copyMs > 0 ? 0 : -Infinity);
-    if (isUsable && !lacksTags(tagsOf(found), terms.tags)) return handOut(found.stored!.value);
+    if (isUsable && !lacksTags(tagsOf(found), tagsFor(found, terms))) {
+      return handOut(found.stored!.value);
+    }
     if (copyMs <= 0 && copyMs > -Infinity) {
       // The stale copy may be all that is left while its source is down.
       giveUp(outer);
@@ -512,6 +529,7 @@ export class TieredCache<K, V> implements Disposable {
     // Loaders that find this together share the load that the first of them begins.
     if (copyMs > 0 || this.#copies.loadOf(key) === earlier) this.#copies.drop(key);
     if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
+    if (terms.tagsOf !== undefined) this.#copies.requireTagsOf(key, terms.tagsOf);
     const reloaded = await this.#getOrLoadSlowly(key, loader, terms, options);
     // The list is empty if the loader has ended without waiting for this.
     if (outer.length > 0) getOrInsert(this.#reloaded, outer[0]!, () => new Set()).add(key);
@@ -540,7 +558,7 @@ export class TieredCache<K, V> implements Disposable {
     let isStale = false;
     const load: Loader<K, V> = async (_, signal, previous) => {
       const isReload = engine.freshMs(key) > -(engine.options.staleWhileRevalidateMs ?? 0);
-      using running = this.#copies.beginLoad(key, terms.tags);
+      using running = this.#copies.beginLoad(key, terms.tags, terms.tagsOf !== undefined);
       const starting = this.#notices?.starting;
       if (starting !== undefined) await starting;
 
@@ -554,7 +572,9 @@ export class TieredCache<K, V> implements Disposable {
         // An abandoned load stores nothing, and one that never ends keeps no lease.
         if (signal.aborted) abandon();
         else signal.addEventListener("abort", abandon);
-        return loader(key, signal, handOut(stale ?? previous) as V | undefined);
+        const loading = loader(key, signal, handOut(stale ?? previous) as V | undefined);
+        // Nor does it keep its lock, even if the loader ignores the signal.
+        return this.#lockMs > 0 ? abortable(Promise.resolve(loading), signal) : loading;
       };
       const filling = { ...terms, key, lease, running, tags: running.tags };
       let outcome = await this.#readOrLoad(filling, call, isReload, this.#lockMs);
@@ -600,7 +620,7 @@ export class TieredCache<K, V> implements Disposable {
     const isValid = found !== UNAVAILABLE && found.freshMs > -Infinity;
     const isTagsOnly = found !== UNAVAILABLE && hasLeftTags(found);
     const storedTags = isValid || isTagsOnly ? tagsOf(found) : undefined;
-    const isTagMissing = lacksTags(storedTags, filling.tags);
+    const isTagMissing = lacksTags(storedTags, isValid ? tagsFor(found, filling) : filling.tags);
     const freshMs = !isValid || isTagMissing ? -Infinity : found.freshMs;
     const stored = freshMs === -Infinity ? undefined : (found as Found<V>).stored!.value;
     const asStored = (needsReload: boolean) => ({
@@ -638,7 +658,8 @@ export class TieredCache<K, V> implements Disposable {
       const loaded = await this.#entries.load({ ...filling, tags, found }, call);
 
       if (running.hasUnknownTags && loaded.tags) this.#copies.addTags(key, loaded.tags);
-      if (filling.tags !== undefined) this.#announceLoad({ key, loadedTags: filling.tags });
+      if (running.hasUnknownTags) running.tags = loaded.tags;
+      if (running.tags !== undefined) this.#announceLoad({ key, loadedTags: running.tags });
       return { ...loaded, ttlMs: Math.min(loaded.freshMs, this.#copyMs), needsReload: false };
     } catch (error) {
       if (!isCovered || -engine.freshMs(key) < staleIfErrorMs) throw error;
@@ -654,7 +675,7 @@ export class TieredCache<K, V> implements Disposable {
   }
 
   /** If the entry that has overtaken a load lacks one of its tags, returns the tags of both. */
-  async #lostTags({ key, lease, ttlMs, tags }: KeyLoad<K, V>): Promise<Tags> {
+  async #lostTags({ key, lease, ttlMs, running: { tags } }: KeyLoad<K, V>): Promise<Tags> {
     if (tags === undefined || !lease.isHeld) return undefined;
 
     const found = await this.#read(key, ttlMs);

@@ -8,6 +8,8 @@
  *
  * Source: G. Varghese, A. Lauck, "Hashed and Hierarchical Timing Wheels", SOSP 1987.
  */
+import { grow } from "../eviction/grow.ts";
+
 const BUCKETS = 64;
 const WHEELS = 4;
 const FINEST_TICK_BITS = 6;
@@ -56,19 +58,10 @@ export class TimerWheel {
   }
 
   resize(capacity: number): void {
-    const { length } = this.#bucket;
-    const next = new Int32Array(capacity);
-    const prev = new Int32Array(capacity);
-    const bucket = new Uint16Array(capacity).fill(NO_BUCKET, length);
-    const deadlines = new Float64Array(capacity).fill(Infinity, length);
-    next.set(this.#next);
-    prev.set(this.#prev);
-    bucket.set(this.#bucket);
-    deadlines.set(this.#deadlines);
-    this.#next = next;
-    this.#prev = prev;
-    this.#bucket = bucket;
-    this.#deadlines = deadlines;
+    this.#next = grow(this.#next, capacity);
+    this.#prev = grow(this.#prev, capacity);
+    this.#bucket = grow(this.#bucket, capacity, NO_BUCKET);
+    this.#deadlines = grow(this.#deadlines, capacity, Infinity);
   }
 
   /** The slot's deadline in milliseconds, `Infinity` where it has none. */

@@ -13,6 +13,7 @@ import type {
 import type { EvictionPolicy } from "../eviction_policy.ts";
 import type { Flight } from "../singleflight.ts";
 import { Flights, PATIENCE_MS } from "./flights.ts";
+import { grow } from "../eviction/grow.ts";
 import { LruPolicy } from "../eviction/lru_policy.ts";
 import type { SlotList } from "../eviction/slot_list.ts";
 import { TimerWheel } from "./_timer_wheel.ts";
@@ -20,6 +21,8 @@ import { CACHE_POLICY, checkEntryOptions, checkLoadedTtl, LOAD_RULES } from "../
 
 /** One less than the number of entries at which a JavaScript `Map` throws. */
 const MAX_ENTRIES = 16_777_215;
+/** The slot that never has an entry. */
+const NO_SLOT = 0;
 const FIRST_CAPACITY = 64;
 /** Steps of promises within which whoever awaits a load has got its value. */
 const HAND_OVER_STEPS = 16;
@@ -132,8 +135,7 @@ export class CacheEngine<K, V> {
   }
 
   peek(key: K): V | undefined {
-    const slot = this.#index.get(key);
-    return slot !== undefined && this.#isFresh(slot) ? this.#values[slot] : undefined;
+    return this.has(key) ? this.peekStale(key) : undefined;
   }
 
   has(key: K): boolean {
@@ -191,11 +193,9 @@ export class CacheEngine<K, V> {
     return slot === undefined ? -Infinity : this.#freshUntil(slot) - this.#clock();
   }
 
-  /** Whether a key has a fresh entry that needs no reload yet. */
-  isUpToDate(key: K): boolean {
-    const slot = this.#index.get(key);
-    if (slot === undefined) return false;
-    return this.#freshUntil(slot) - this.#clock() > (this.#aheadMs?.[slot] ?? 0);
+  /** Returns a key's value, however old. */
+  peekStale(key: K): V | undefined {
+    return this.#values[this.#index.get(key) ?? NO_SLOT];
   }
 
   /** Returns how long before its expiry an entry is reloaded. One that would be due at once gets half its life. */
@@ -213,8 +213,7 @@ export class CacheEngine<K, V> {
 
   /** Loads a key that has an entry again, in the background. */
   async reload(key: K, loader: Loader<K, V>, options: LoadOptions<V>): Promise<void> {
-    const slot = this.#index.get(key);
-    if (slot !== undefined) await this.#refresh(key, this.#values[slot] as V, loader, options);
+    if (this.#index.has(key)) await this.#refresh(key, this.peekStale(key) as V, loader, options);
   }
 
   /**
@@ -234,8 +233,7 @@ export class CacheEngine<K, V> {
       const slot = this.#index.get(key);
       const leftMs = slot === undefined ? -Infinity : this.#freshUntil(slot) - this.#clock();
       if (slot === undefined || leftMs <= 0) {
-        const stale = slot === undefined ? undefined : this.#values[slot];
-        return this.#miss(key, loader, options, stale as V, -leftMs);
+        return this.#miss(key, loader, options, this.#values[slot ?? NO_SLOT] as V, -leftMs);
       }
 
       const value = this.#hit(slot);
@@ -359,7 +357,7 @@ export class CacheEngine<K, V> {
     this.#absent = NO_KEY;
     if (this.#sizes !== undefined) this.#sizes[slot] = sizeBytes;
     this.#sizeBytes += sizeBytes;
-    this.#policy.insert(slot, key, this.#maxBytes === Infinity ? 1 : sizeBytes);
+    this.#policy.insert(slot, key, this.#weight(slot));
     this.#schedule(slot, ttlMs, nowMs);
     return true;
   }
@@ -483,11 +481,7 @@ export class CacheEngine<K, V> {
     this.#capacity = capacity;
     this.#policy.resize(capacity);
     this.#wheel?.resize(capacity);
-    if (this.#sizes !== undefined) {
-      const sizes = new Float64Array(capacity);
-      sizes.set(this.#sizes);
-      this.#sizes = sizes;
-    }
+    this.#sizes &&= grow(this.#sizes, capacity);
   }
 
   /** Answers for a key without a fresh entry. `staleMs` is the time since expiry, or `Infinity` for no entry. */
@@ -514,7 +508,7 @@ export class CacheEngine<K, V> {
 
       if (staleIfErrorMs > 0 && -this.freshMs(key) < staleIfErrorMs) {
         this.#noteFailure(key);
-        return this.#values[this.#index.get(key)!] as V;
+        return this.peekStale(key) as V;
       }
       if (staleMs >= staleIfErrorMs) throw error;
       return stale;
@@ -546,7 +540,7 @@ export class CacheEngine<K, V> {
     const load = this.#loadOf(key, loader, options);
     const started = isWorkerd()
       ? this.#flights.run(key, load, mustWait ? options.signal : undefined)
-      : this.#flights.runInBackground(key, load, patienceMs);
+      : this.#flights.run(key, load, undefined, patienceMs);
     const loading = started.catch(() => {});
     options.waitUntil?.(loading);
     return mustWait ? loading.then(() => current) : current;
@@ -564,9 +558,7 @@ export class CacheEngine<K, V> {
       const startMs = this.#now();
       let tookMs: number | undefined;
       try {
-        const slot = this.#index.get(key);
-        const previous = slot === undefined ? undefined : this.#values[slot];
-        const value = await loader(key, flight.signal, previous);
+        const value = await loader(key, flight.signal, this.peekStale(key));
         tookMs = this.#now() - startMs;
         if (!flight.forgotten) this.#longestLoadMs = Math.max(this.#longestLoadMs, tookMs);
         const isStored = !flight.forgotten && this.#keep(key, value, termsOf(value, options));

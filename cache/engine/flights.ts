@@ -68,31 +68,27 @@ export class Flights<K, V> {
     return flight !== undefined && !this.#isOverdue(flight);
   }
 
-  run(key: K, load: Load<V>, signal?: AbortSignal): Promise<V> {
+  /**
+   * Joins or starts a load. With `backgroundMs`, the caller cannot give up, and later callers join the
+   * load for that long.
+   */
+  run(key: K, load: Load<V>, signal?: AbortSignal, backgroundMs?: number): Promise<V> {
     if (signal?.aborted) return Promise.reject(signal.reason);
     const running = this.#flights.get(key);
     if (running?.work !== undefined) return this.#joinRequest(key, running, load, signal);
 
     const flight = running === undefined || this.#isOverdue(running)
-      ? this.#start(key, load, PATIENCE_MS)
+      ? this.#start(key, load, backgroundMs ?? PATIENCE_MS)
       : running;
-    flight.waiters++;
+    if (backgroundMs === undefined) flight.waiters++;
+    else {
+      flight.isBackground = true;
+      this.#losePatience(flight);
+    }
+
     const result = signal === undefined ? flight.result : this.#wait(key, flight, signal);
-    return flight === running ? joined(result, () => this.run(key, load, signal)) : result;
-  }
-
-  /** Joins or starts a load for a caller that cannot give up. Later callers join it for `patienceMs`. */
-  runInBackground(key: K, load: Load<V>, patienceMs: number): Promise<V> {
-    const running = this.#flights.get(key);
-    if (running?.work !== undefined) return this.#joinRequest(key, running, load, undefined);
-
-    const flight = running === undefined || this.#isOverdue(running)
-      ? this.#start(key, load, patienceMs)
-      : running;
-    flight.isBackground = true;
-    this.#losePatience(flight);
-    if (flight !== running) return flight.result;
-    return joined(flight.result, () => this.runInBackground(key, load, patienceMs));
+    if (flight !== running) return result;
+    return joined(result, () => this.run(key, load, signal, backgroundMs));
   }
 
   forget(key: K): boolean {

@@ -1,3 +1,5 @@
+import { grow } from "./grow.ts";
+
 /**
  * The links of doubly linked lists over numbered slots, in two typed arrays: a policy's lists share
  * them, since a slot is in one list at a time. Slot 0 means none.
@@ -10,12 +12,6 @@ export class Links {
     this.next = grow(this.next, capacity);
     this.prev = grow(this.prev, capacity);
   }
-}
-
-function grow(array: Int32Array, capacity: number): Int32Array {
-  const larger = new Int32Array(capacity);
-  larger.set(array);
-  return larger;
 }
 
 /** One list over {@linkcode Links}: the newest slot is its head, the oldest its tail. */

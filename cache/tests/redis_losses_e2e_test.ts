@@ -24,9 +24,13 @@ function test(name, fn) {
   Deno.test({ name: name + WITHOUT_REDIS, ignore: !HAS_REDIS, fn });
 }
 
-async function startRig(policy = "noeviction") {
+/** The usual rights of an application, which lack `INFO`. */
+const WITHOUT_INFO = "--user default on nopass ~* &* +@all -@dangerous +save".split(" ");
+
+async function startRig(policy = "noeviction", rights = []) {
   const resources = new AsyncDisposableStack();
   const args = ["--dir", resources.use(temporaryFolder()).path, "--maxmemory-policy", policy];
+  args.push(...rights);
   let server = await startReal({ args });
   resources.defer(() => server[Symbol.asyncDispose]());
   const redis = resources.use(await RedisClient.connect({ port: server.port, ...PATIENT }));
@@ -66,9 +70,14 @@ const WRITES = {
   "set()": (cache) => cache.set("tea", 12, { tags: ["drinks"] }),
 };
 
-for (const [name, write] of Object.entries(WRITES)) {
-  test(`A restart from a snapshot does not undo \`${name}\``, async () => {
-    await using rig = await startRig();
+const RESTARTS = Object.entries(WRITES).flatMap(([name, write]) => [
+  { name: `\`${name}\``, write, rights: [] },
+  { name: `\`${name}\` without the right to INFO`, write, rights: WITHOUT_INFO },
+]);
+
+for (const { name, write, rights } of RESTARTS) {
+  test(`A restart from a snapshot does not undo ${name}`, async () => {
+    await using rig = await startRig("noeviction", rights);
     await using backend = await RedisChannelBackend.connect(rig.redis, { onError() {} });
     const writer = rig.replica({ backend });
     const read = ({ cache }, price) => cache.getOrLoad("tea", () => price, { tags: ["drinks"] });
@@ -82,6 +91,21 @@ for (const [name, write] of Object.entries(WRITES)) {
     assertEquals(await read(writer, 13), 12);
   });
 }
+
+test("Without INFO, replicas that notice a restart together share entries again", async () => {
+  await using rig = await startRig("noeviction", WITHOUT_INFO);
+  const caches = [rig.replica().cache, rig.replica().cache];
+  await caches[0].set("tea", 10);
+  await rig.redis.command("SAVE");
+  await caches[1].delete("tea");
+
+  await rig.crash();
+  caches.push(rig.replica().cache);
+  const readAll = () => Promise.all(caches.map((cache) => cache.get("tea")));
+  assertEquals(await readAll(), [undefined, undefined, undefined]);
+  await caches[0].set("tea", 12);
+  assertEquals(await readAll(), [12, 12, 12]);
+});
 
 for (const policy of POLICIES) {
   test(`Under ${policy}, no removed value returns to three replicas (seeded)`, async () => {

@@ -109,3 +109,37 @@ Deno.test("`invalidate()` reaches a copy whose tag only another replica has requ
     }
   }
 });
+
+const BY_USER = { tags: ({ user }) => [`user:${user}`] };
+
+for (const source of ["the store", "a copy", "a running load"]) {
+  Deno.test(`a value from ${source} is a miss if it lacks a computed tag`, async () => {
+    const cache = over(new Map());
+    const old = { user: 7, name: "old" };
+    const slow = Promise.withResolvers();
+    const running = source === "a running load" && cache.getOrLoad("k", () => slow.promise);
+    if (!running) await cache.set("k", old);
+    if (source === "a copy") await cache.get("k");
+
+    const read = (name) => cache.getOrLoad("k", () => ({ user: 7, name }), BY_USER);
+    const reads = [read("new"), read("not joined")];
+    slow.resolve(old);
+    await running;
+    assertEquals((await Promise.all(reads)).map(({ name }) => name), ["new", "new"]);
+    assertEquals((await read("not a hit")).name, "new");
+
+    await cache.invalidate("user:7");
+    assertEquals(await cache.get("k"), undefined);
+  });
+}
+
+Deno.test("`invalidate()` reaches a copy whose tag only another replica has computed", async () => {
+  const [entries, backend] = [new Map(), new MemoryChannelBackend()];
+  using first = over(entries, { backend });
+  using second = over(entries, { backend });
+  await first.getOrLoad("k", () => ({ user: 7 }));
+  await second.getOrLoad("k", () => ({ user: 7 }), BY_USER);
+
+  await first.invalidate("user:7");
+  assertEquals(await first.get("k"), undefined);
+});

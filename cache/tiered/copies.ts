@@ -12,7 +12,9 @@ const SPARE_TAGS = 64;
 /** A load of `getOrLoad()`, until it ends or is abandoned. */
 export interface RunningLoad extends Disposable {
   /** The tags that its value is sure to have. */
-  readonly tags: Tags;
+  tags: Tags;
+  /** Whether a function adds the tags of its value. */
+  readonly computesTags: boolean;
   lease: Lease | undefined;
   /** Whether a load with more tags has taken its place. */
   isReplaced: boolean;
@@ -70,11 +72,24 @@ export class Copies<K, V> {
     this.engine.delete(key);
   }
 
+  /** Like `requireTags()`, for the tags that a function computes from the value. */
+  requireTagsOf(key: K, tagsOf: (value: V) => readonly string[]): void {
+    const copy = this.engine.peekStale(key);
+    const tags = copy === undefined ? [] : tagsOf(copy);
+    const isCopyUnfit = tags.length > 0 && lacksTags(this.#entryTags.get(key), tags);
+    const isLoadUnfit = this.#loads.get(key)?.computesTags === false &&
+      this.engine.freshMs(key) <= 0;
+    if (!isCopyUnfit && !isLoadUnfit) return;
+
+    this.reads.forget(key);
+    this.engine.delete(key);
+  }
+
   /** Begins a load. It takes over the tags of the one before it, which stores nothing if it lacks some. */
-  beginLoad(key: K, requested: Tags): RunningLoad {
+  beginLoad(key: K, requested: Tags, computesTags: boolean): RunningLoad {
     const earlier = this.#loads.get(key);
     const tags = joinTags(earlier?.tags, requested);
-    if (earlier !== undefined && lacksTags(earlier.tags, tags)) {
+    if (earlier && (lacksTags(earlier.tags, tags) || (computesTags && !earlier.computesTags))) {
       earlier.isReplaced = true;
       earlier.lease?.[Symbol.dispose]();
     }
@@ -82,6 +97,7 @@ export class Copies<K, V> {
     if (tags !== undefined) this.addTags(key, tags);
     const load: RunningLoad = {
       tags,
+      computesTags,
       lease: undefined,
       isReplaced: false,
       hasUnknownTags: false,

@@ -4,6 +4,7 @@
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isRefusal } from "./redis_leases.ts";
+import { RunMarker } from "./redis_run_marker.ts";
 import type { RedisStoreClient } from "./redis_tier.ts";
 
 /** Unlike a plain `INFO`, a script with a key reaches that key's server through any client or proxy. */
@@ -20,10 +21,17 @@ export interface Run {
   readonly isInCluster: boolean;
 }
 
-/** Returns a function that finds the run of a key's server, or `undefined` if the server does not tell. */
+/**
+ * Returns a function that finds the run of a key's server, or `undefined` if the server does not tell.
+ *
+ * @param mainKey The key for which a `RunMarker` stands in if `INFO` is forbidden.
+ */
 export function createRunReader(
   client: RedisStoreClient,
+  mainKey: string,
 ): (key: string) => Promise<Run | undefined> {
+  const marker = new RunMarker(client);
+  let needsMarker = false;
   const unsent = new Map<string, Promise<Run | undefined>>();
 
   async function read(key: string): Promise<Run | undefined> {
@@ -31,9 +39,19 @@ export function createRunReader(
     await undefined;
     unsent.delete(key);
     try {
-      const reply = await client.command("EVAL", IDENTIFY, 1, key);
-      if (!Array.isArray(reply)) return undefined;
-      return { id: String(reply[0]), isInCluster: Number(reply[1]) === 1 };
+      const [reply, early] = await Promise.all([
+        client.command("EVAL", IDENTIFY, 1, key),
+        key === mainKey && needsMarker ? marker.read() : undefined,
+      ]);
+      if (Array.isArray(reply)) {
+        needsMarker = false;
+        return { id: String(reply[0]), isInCluster: Number(reply[1]) === 1 };
+      }
+      if (key !== mainKey) return undefined;
+
+      const id = early ?? await marker.read();
+      needsMarker = id !== undefined;
+      return id === undefined ? undefined : { id, isInCluster: false };
     } catch (error) {
       if (isRefusal(error)) return undefined;
       throw error;

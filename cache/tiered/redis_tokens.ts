@@ -42,7 +42,7 @@ export class RedisTokens<K> implements Tokens, LossChecks<K> {
     this.#client = client;
     this.#prefix = prefix;
     this.#keyOfEntry = keyOfEntry;
-    this.#readRun = createRunReader(client);
+    this.#readRun = createRunReader(client, this.#keyOf(GENERATION));
     this.#isCluster = failFastCommands.has(client);
   }
 

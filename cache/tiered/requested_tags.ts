@@ -1,5 +1,5 @@
 /** How the tags that `getOrLoad()` requests relate to those of the entry that it finds. */
-import type { Found } from "./shared_entries.ts";
+import type { Found, LoadTerms } from "./shared_entries.ts";
 import { NO_TOKEN } from "./tier.ts";
 
 export type Tags = readonly string[] | undefined;
@@ -10,6 +10,12 @@ const MAX_KEPT_TAGS = 32;
 /** Returns the tags of the entry that a read has found. */
 export function tagsOf({ stored }: Found<unknown>): Tags {
   return stored?.tags?.map(([tag]) => tag);
+}
+
+/** Returns the tags that a caller requires of the valid entry that a read has found. */
+export function tagsFor<V>({ stored }: Found<V>, terms: LoadTerms<V>): Tags {
+  const computed = terms.tagsOf?.(stored!.value);
+  return computed?.length ? [...terms.tags ?? [], ...computed] : terms.tags;
 }
 
 /** Whether a read has found no value, but the tags that overtaken loads have left for the next. */
