@@ -4,6 +4,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
 import { systemClock } from "../../_internal/time.ts";
 import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
+import { toHttpError } from "../../web/to_http_error.ts";
 import { JobQueue, jobTables } from "../jobs.ts";
 import {
   add,
@@ -125,6 +126,20 @@ test("`transaction()` fails an update that would erase another's", async ({ db, 
       'transaction retries. To overwrite it anyway, pass isolation: "read committed"',
   );
   assertEquals(await creditOf(db), 110);
+});
+
+test("`toHttpError()` gives a lost update 409, without `Retry-After`", async ({ db, other }) => {
+  const error = await assertRejects(() =>
+    db.transaction(async (tx) => {
+      const credit = await creditOf(tx);
+      await other();
+      await setCredit(tx, credit - 3);
+    }), DatabaseError);
+  assertEquals(error.code, "serialization");
+
+  const { status, headers } = toHttpError(error);
+  assertEquals(status, 409);
+  assertEquals(new Headers(headers).get("retry-after"), null);
 });
 
 test("`transaction()` notices a commit that its update has waited for", async ({ db }) => {
