@@ -1,8 +1,11 @@
 /** Inserts rows together with the rows of their relations. */
+import type { Column } from "../column.ts";
+import { areTied } from "../columns/references.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Executor } from "../execution/executor.ts";
 import { Insert } from "../insert.ts";
 import type { Relation, RelationKey } from "../relations.ts";
+import { converted } from "../sql.ts";
 import { primaryKeyOf, type TableBase, type TableInfo } from "../table.ts";
 import type { Row } from "./relation_keys.ts";
 import { checkDepth } from "./relation_options.ts";
@@ -37,10 +40,16 @@ function refersToTarget(info: TableInfo, { kind, from }: Relation, target: Table
   return referenced.some((column) => column?.table === target.name);
 }
 
-/** Returns a copy of a row whose properties `to` have the values of the source's `from`. */
-function withKey(row: Row, to: RelationKey, source: Row, from: RelationKey): Row {
-  const values = [from].flat().map((key) => source[key]);
-  const entries = [to].flat().map((key, at) => {
+/** Converts a key for another column. A foreign key shares the stored value, whatever its mapping. */
+function convertKey(content: unknown, from: Column, to: Column): unknown {
+  if (from.codec === to.codec || !areTied(from, to)) return content;
+  return converted(converted(content, from.codec?.write), to.codec?.read);
+}
+
+/** Returns a copy of a row whose columns `to` have the values of the source's `from`. */
+function withKey(row: Row, to: readonly Column[], source: Row, from: readonly Column[]): Row {
+  const values = from.map((column, at) => convertKey(source[column.key], column, to[at]!));
+  const entries = to.map(({ key }, at) => {
     if (values[at] !== null && (row[key] ?? values[at]) === values[at]) return [key, values[at]];
     throw new DatabaseError(
       "bad_query",
@@ -82,6 +91,11 @@ export class NestedInsert {
     return new Insert(this.#session, this.#models.info(name)).values(rows as never).returning();
   }
 
+  #columns(name: string, key: RelationKey): Column[] {
+    const { columns } = this.#models.info(name);
+    return [key].flat().map((property) => columns.get(property)!);
+  }
+
   #split(name: string, row: Row): Parts {
     checkRow(name, row);
 
@@ -106,33 +120,36 @@ export class NestedInsert {
     );
     for (const { relation: { to, from, target }, rows } of parents) {
       const [parent] = await this.insert(to, rows, depth);
-      own = withKey(own, from, parent!, target);
+      own = withKey(own, this.#columns(name, from), parent!, this.#columns(to, target));
     }
 
     const stored = await this.#insertPlain(name, [own]).firstOrThrow();
     for (const entry of nested) {
       if (!parents.includes(entry)) {
-        await this.#insertChildren(stored, entry.relation, entry.rows, depth);
+        await this.#insertChildren(name, stored, entry.relation, entry.rows, depth);
       }
     }
     return stored;
   }
 
   async #insertChildren(
+    name: string,
     parent: Row,
     { to, from, target, through }: Relation,
     rows: readonly Row[],
     depth: number,
   ): Promise<void> {
     for (const row of rows) checkRow(to, row);
+    const [parentKey, childKey] = [this.#columns(name, from), this.#columns(to, target)];
     if (through === undefined) {
-      await this.insert(to, rows.map((row) => withKey(row, target, parent, from)), depth);
+      await this.insert(to, rows.map((row) => withKey(row, childKey, parent, parentKey)), depth);
       return;
     }
 
-    const link = withKey({}, through.from, parent, from);
+    const link = withKey({}, this.#columns(through.table, through.from), parent, parentKey);
+    const linkKey = this.#columns(through.table, through.to);
     const children = await this.insert(to, rows, depth);
-    const links = children.map((child) => withKey(link, through.to, child, target));
+    const links = children.map((child) => withKey(link, linkKey, child, childKey));
     await this.#insertPlain(through.table, links).find();
   }
 }

@@ -42,6 +42,32 @@ databaseTest("`Schema.insert()` inserts the rows of every kind of relation", asy
   assertEquals(profile, { userId: 3, bio: null });
 });
 
+databaseTest("`Schema.insert()` gives a foreign key the stored value of its target", async (db) => {
+  const publicId = id().mapped({ read: (n) => n + 1_000, write: (n) => n - 1_000 });
+  const teams = table("teams", { id: publicId });
+  const players = table("players", { id: id(), teamId: integer().references(() => teams.id) });
+  const seats = table("seats", {
+    teamId: integer().references(() => teams.id),
+    rivalId: integer().references(() => teams.id),
+  });
+  const bySeat = { through: "seats", throughFrom: "teamId", throughTo: "rivalId" };
+  const league = new Schema({ teams, players, seats }, {
+    teams: {
+      players: many("players", { from: "id", to: "teamId" }),
+      rivals: manyThrough("teams", { from: "id", to: "id", ...bySeat }),
+    },
+    players: { team: one("teams", { from: "teamId", to: "id" }) },
+  });
+  await db.createTables(teams, players, seats);
+
+  await league.insert(db, "teams", { id: 1_001, players: [{ id: 1 }], rivals: [{ id: 1_002 }] });
+  assertEquals(await db.select().from(players).find(), [{ id: 1, teamId: 1 }]);
+  assertEquals(await db.select().from(seats).find(), [{ teamId: 1, rivalId: 2 }]);
+
+  const player = await league.insert(db, "players", { id: 2, team: { id: 1_003 } });
+  assertEquals(player, { id: 2, teamId: 3 });
+});
+
 const REFUSED = [
   { name: "a failing row", given: { posts: [{ tags: [{}] }] }, message: "name" },
   { name: "another parent's key", given: { posts: [{ authorId: 99 }] }, message: "authorId" },
