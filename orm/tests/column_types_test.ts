@@ -126,7 +126,7 @@ databaseTest(
     const path = text().mapped({
       read: (text) => text.split("/"),
       write: (parts) => parts.join("/"),
-    });
+    }, { keepsOrder: true });
     const files = tableWith({ casing: "snake_case" })("files", {
       fullPath: path.default(["a", "b"]),
     });

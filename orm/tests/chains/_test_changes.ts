@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Draws chains of the methods of inserts, updates and deletes on `docs`. */
-import { assert, assertEquals } from "@std/assert";
-import { add, alias, eq, excluded, gt } from "../../mod.ts";
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { add, alias, DatabaseError, eq, excluded, gt } from "../../mod.ts";
 import { AMOUNTS, DELETED, docs, drawDoc, SHOPS, tags, unordered } from "./_test_world.ts";
 
 /** A change and its clauses in the model, which take each step together. */
@@ -191,6 +191,19 @@ function drawChange(chain, operation) {
 
 const AWAITS = ["then", "catch", "finally"];
 
+/** Runs a change as a part of a select. SQLite must refuse that, and then runs it alone. */
+async function findThroughWith({ chain, query }) {
+  const { session } = chain.handle;
+  const find = async () => {
+    const written = chain.call(query, "as", chain.newName());
+    return await session.with(written).select().from(written).find();
+  };
+  if (session.dialect.name !== "sqlite") return await find();
+
+  assertEquals((await assertRejects(find, DatabaseError)).code, "bad_query");
+  return await query.find();
+}
+
 /** Runs a change by one of its ends, and checks what that gives. */
 async function finish(draft, changed) {
   const { chain, returnsRows } = draft;
@@ -205,8 +218,11 @@ async function finish(draft, changed) {
     assert(chain.call(draft.query, "compile").length > 0);
   }
 
+  const fitsWith = end === "find" && !chain.hasHooks && draft.version === undefined;
   const running = isPrepared
     ? chain.call(chain.call(draft.query, "prepare"), end, chain.values)
+    : fitsWith && random.chance(0.7)
+    ? findThroughWith(draft)
     : chain.call(draft.query, end);
   const result = await running.catch((error) => {
     if (error.code !== "not_found" || end !== "firstOrThrow") throw error;
