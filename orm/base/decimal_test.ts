@@ -19,6 +19,7 @@ import {
   sql,
   sqlite,
   subtract,
+  sum,
   table,
 } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
@@ -90,17 +91,14 @@ databaseTest("Decimals in `sql` compare and sort by their value", async (db) => 
     await db.query(sql`SELECT id FROM accounts ORDER BY ${price} DESC`),
     [{ id: 2 }, { id: 1 }, { id: 3 }, { id: 4 }],
   );
-  const others = [
-    sql`${price} + ${"0.20"} > 1`,
-    sql`1 > 2 * ${price}`,
-    sql`sum(${price}) > 1`,
-    sql`${price} IN (${"1"}, ${"2"})`,
-    sql`${price} > ${"1"} + 1`,
-  ];
-  for (const condition of others) {
-    if (db.dialect.name === "postgres") continue;
-    await assertRejects(() => found(condition), DatabaseError, "add()");
-  }
+  assertEquals(await found(sql`${price} + ${"0.20"} > 1`), [1, 2]);
+  assertEquals(await found(sql`1 > 2 * ${price}`), [3, 4]);
+  assertEquals(await found(sql`${price} IN (${"9.500"}, ${"2"})`), [1]);
+  assertEquals(await found(sql`${price} > ${"1"} + 1`), [1, 2]);
+  const totalOver = (limit: number) =>
+    db.select({ total: sum(price) }).from(accounts).having(sql`sum(${price}) > ${limit}`).find();
+  assertEquals(await totalOver(7), [{ total: "7.25" }]);
+  assertEquals(await totalOver(10), []);
   // What a statement stores in another column stays as it is written.
   await db.run(sql`UPDATE accounts SET balance = ${price} WHERE ${id} = ${1}`);
   assertEquals((await db.select().from(accounts).where(eq(id, 1)).first())?.balance, "9.50");
