@@ -293,6 +293,28 @@ export function schemaOf(orm, parents, children, names) {
   });
 }
 
+/** Whether a child's column takes the parent's key as it is read. A `char(5)` is read with padding. */
+function canCopyKey([parent, child]) {
+  const isPadded = ({ collation }) => collation === "char(5)";
+  return parent.values === child.values && (!isPadded(parent) || isPadded(child));
+}
+
+/** Inserts a parent together with a child, and counts how often the relation finds that child. */
+async function insertFamily(orm, db, schema, parents, keys) {
+  const id = Math.max(...ROW_COUNTS) + 1;
+  const values = keys.map(({ type, values: [stored], mapping }, at) => {
+    const codec = mapping && (WRAPPERS[mapping] ?? numberCodec(type, mapping));
+    return [`key${at}`, codec ? codec.read(stored) : stored];
+  });
+  await schema.insert(db, "parents", { id, ...Object.fromEntries(values), children: [{ id }] });
+
+  const parent = await schema.first(db, "parents", {
+    where: orm.eq(parents.id, id),
+    with: { children: true },
+  });
+  return parent.children.filter((child) => child.id === id).length;
+}
+
 /** Runs one case with the functions of `orm`, and returns the ways that differ from the join. */
 export async function checkRelations(orm, db, choices) {
   const pairs = Array.from(
@@ -320,6 +342,7 @@ export async function checkRelations(orm, db, choices) {
   const parentIds = ids(await db.select().from(storedParents).orderBy(storedParents.id).find());
 
   const schema = schemaOf(orm, parents, children, names);
+  const text = pairs.map((pair) => pair.map(describe).join(" to ")).join(", and ");
   const faults = [];
   for (const { uses, needsKeys, of, read } of waysToRead(orm, db, schema, parents, children)) {
     // A row that the program passes has only what its mapping has left of the key.
@@ -328,12 +351,20 @@ export async function checkRelations(orm, db, choices) {
     const expected = parentIds.map((id) => of(joined.filter(({ parent }) => parent === id)));
     const actual = await read().catch((error) => `${error.code}: ${error.message}`);
     if (!isDeepStrictEqual(actual, expected)) {
-      const text = pairs.map((pair) => pair.map(describe).join(" to ")).join(", and ");
       faults.push({ text: `${uses} of ${text}`, columns: pairs.flat(), actual, expected });
     }
     if (joined.length > 0) {
       choices.cover(...uses, ...pairs.flat().flatMap((c) => [c.type, c.collation, c.mapping]));
     }
+  }
+
+  if (pairs.every(canCopyKey)) {
+    const actual = await insertFamily(orm, db, schema, parents, own)
+      .catch((error) => `${error.code}: ${error.message}`);
+    if (actual !== 1) {
+      faults.push({ text: `insert of ${text}`, columns: pairs.flat(), actual, expected: 1 });
+    }
+    choices.cover("insert");
   }
   return faults;
 }
