@@ -4,7 +4,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
 import { systemClock } from "../../_internal/time.ts";
 import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
-import { toHttpError } from "../../web/to_http_error.ts";
+import { toHttpError } from "../../web/mod.ts";
 import { JobQueue, jobTables } from "../jobs.ts";
 import {
   add,
