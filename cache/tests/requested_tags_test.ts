@@ -84,6 +84,17 @@ Deno.test("the tags of a load that failed are not taken for those of a later ent
   assertEquals(await cache.get("k"), undefined);
 });
 
+for (const source of ["the store", "a copy"]) {
+  Deno.test(`a value from ${source} is a miss if its tags cannot be computed`, async () => {
+    const cache = over(new Map());
+    await cache.set("k", { user: 7 });
+    if (source === "a copy") await cache.get("k");
+
+    const tags = ({ users }) => users.map(String);
+    assertEquals(await cache.getOrLoad("k", () => ({ users: [7] }), { tags }), { users: [7] });
+  });
+}
+
 Deno.test("`invalidate()` reaches a copy whose tag only another replica has requested", async () => {
   for (const isShared of [false, true]) {
     for (const tags of [undefined, ["shop"]]) {
@@ -130,6 +141,17 @@ for (const source of ["the store", "a copy", "a running load"]) {
 
     await cache.invalidate("user:7");
     assertEquals(await cache.get("k"), undefined);
+  });
+}
+
+for (const source of ["the store", "a copy"]) {
+  Deno.test(`a value from ${source} is a miss if its tags cannot be computed`, async () => {
+    const cache = over(new Map());
+    await cache.set("k", { user: 7 });
+    if (source === "a copy") await cache.get("k");
+
+    const tags = ({ users }) => users.map(String);
+    assertEquals(await cache.getOrLoad("k", () => ({ users: [7] }), { tags }), { users: [7] });
   });
 }
 

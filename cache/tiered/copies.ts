@@ -2,7 +2,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { CacheEngine } from "../engine/cache_engine.ts";
 import { Flights } from "../engine/flights.ts";
 import type { Lease } from "./leases.ts";
-import { joinTags, lacksTags, type Tags } from "./requested_tags.ts";
+import { computeCachedTags, joinTags, lacksTags, type Tags } from "./requested_tags.ts";
 
 /** How many keys keep their tags beyond twice the number of copies. */
 const SPARE_KEYS = 1_000;
@@ -75,7 +75,7 @@ export class Copies<K, V> {
   /** Like `requireTags()`, for the tags that a function computes from the value. */
   requireTagsOf(key: K, tagsOf: (value: V) => readonly string[]): void {
     const copy = this.engine.peekStale(key);
-    const tags = copy === undefined ? [] : tagsOf(copy);
+    const tags = copy === undefined ? [] : computeCachedTags(tagsOf, copy);
     const isCopyUnfit = tags.length > 0 && lacksTags(this.#entryTags.get(key), tags);
     const isLoadUnfit = this.#loads.get(key)?.computesTags === false &&
       this.engine.freshMs(key) <= 0;

@@ -12,9 +12,25 @@ export function tagsOf({ stored }: Found<unknown>): Tags {
   return stored?.tags?.map(([tag]) => tag);
 }
 
+/** Stands for tags that cannot be computed. No entry has it. */
+const UNMET_TAGS: readonly string[] = ["\0unmet"];
+
+/** Computes the tags of a cached value. One that an earlier release has stored may not fit the function. */
+export function computeCachedTags<V>(
+  compute: (value: V) => readonly string[],
+  value: V,
+): readonly string[] {
+  try {
+    return compute(value);
+  } catch {
+    // The value is a miss, and the function's error shows if it fails for the loaded one too.
+    return UNMET_TAGS;
+  }
+}
+
 /** Returns the tags that a caller requires of the valid entry that a read has found. */
 export function tagsFor<V>({ stored }: Found<V>, terms: LoadTerms<V>): Tags {
-  const computed = terms.tagsOf?.(stored!.value);
+  const computed = terms.tagsOf && computeCachedTags(terms.tagsOf, stored!.value);
   return computed?.length ? [...terms.tags ?? [], ...computed] : terms.tags;
 }
 
