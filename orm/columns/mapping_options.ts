@@ -23,9 +23,15 @@ export interface MappingOptions {
   /**
    * The stored number for the program's 1, such as 100 for a class of money that is stored in cents.
    * This allows arithmetic. A result is rounded to what the column can hold, and passed to `read`.
+   *
+   * @default {none}
    */
   scale?: number;
-  /** The unit in which the stored numbers count from 1970, if the values are moments. */
+  /**
+   * The unit in which the stored numbers count from 1970, if the values are moments.
+   *
+   * @default {none}
+   */
   epoch?: "seconds" | "milliseconds";
 }
 
@@ -64,7 +70,8 @@ export function scaledColumnCodec(kind: ValueKind, scale: number): Codec<number>
       if (kind === "real") return stored;
       if (kind === "numeric") return String(scale === 1 ? stored : tidy(stored));
 
-      const whole = Math.round(stored);
+      // A half rounds away from zero, also where the product has noise: 1.005 * 100 is below 100.5.
+      const whole = Math.sign(stored) * Math.round(tidy(Math.abs(stored)));
       return kind === "bigint" && Number.isFinite(whole) ? BigInt(whole) : whole;
     },
   };

@@ -76,7 +76,7 @@ export function operand(left: Sql, given: unknown, key: Key = EQUALITY_KEY, roun
   const bound = boundOperand(left, given, round);
   if (bound !== undefined) return bound;
 
-  const right = inUnitOf(left, given, true);
+  const right = inUnitOf(left, given, "compared");
   if (!meetsDecimal(left, right)) return storedOperand(left, right, key);
   return right instanceof SqlSource
     ? eachRow(

@@ -1,12 +1,20 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isReference } from "../columns/references.ts";
 import { fitDecimal } from "../values/encode.ts";
-import { isInteger, markFraction, showsDigits, withAllDigits } from "../values/integer_sums.ts";
+import {
+  DECIMAL_FRACTIONS,
+  isInteger,
+  markFraction,
+  showsDigits,
+  withAllDigits,
+} from "../values/integer_sums.ts";
 import {
   hasMilliseconds,
   inFormOf,
   inKind,
   kindOf,
+  spelled,
+  typed,
   withNow,
   withoutSortKey,
 } from "../values/kinds.ts";
@@ -27,6 +35,7 @@ import {
   valueFor,
 } from "../sql.ts";
 import { primaryKeyOf, type TableInfo } from "../table.ts";
+import { mappingOf } from "../values/mappings.ts";
 import { constantFor, inUnitOf } from "../values/units.ts";
 
 /** The column behind a property. */
@@ -64,15 +73,25 @@ export function cell(column: Column, operand: unknown): Sql {
 
 /** An operand in the unit of a column. */
 function storedIn(column: Column, operand: unknown): unknown {
-  const content = constantFor(column, operand) ?? inUnitOf(column, operand);
+  const content = constantFor(column, operand) ?? inUnitOf(column, operand, "stored");
   if (!isInteger(column)) return content;
 
   // A query would take the kind of the column, and SQLite would then keep its fraction.
   const field = content instanceof SqlSource
     ? onlyFieldOf(content)
     : FIELDS_OF_VALUES.get(content as Sql);
-  if (field?.kind !== "real" && field?.kind !== "numeric") return content;
-  return markFraction(new Sql(innerValue(content).chunks, field.kind), [field]);
+  const number = field?.kind === "real" || field?.kind === "numeric"
+    ? markFraction(new Sql(innerValue(content).chunks, field.kind), [field])
+    : content;
+  if (!(number instanceof Sql) || number.kind !== "real") return number;
+
+  // As decimals, halves round away from zero. PostgreSQL would round a double to even.
+  const isScaled = content !== operand || (mappingOf(column)?.perUnit ?? 1) !== 1;
+  const exact = withAllDigits(number);
+  if (exact !== number || !(isScaled || DECIMAL_FRACTIONS.has(number))) return exact;
+
+  const spellings = { sqlite: ["", ""], postgres: ["CAST(", " AS numeric)"] };
+  return spelled(spellings, [inKind(typed(number), "numeric")], "numeric");
 }
 
 /** PostgreSQL converts what is assigned to a column of another type, and SQLite would keep it. */

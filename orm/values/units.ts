@@ -293,7 +293,7 @@ export function constantIn(target: Sql, given: Sql): Sql | undefined {
 }
 
 /** An operand in the unit of the expression that it is compared with, added to or stored in. */
-export function inUnitOf(target: Sql, given: unknown, isCompared = false): unknown {
+export function inUnitOf(target: Sql, given: unknown, use?: "compared" | "stored"): unknown {
   const field = given instanceof SqlSource ? onlyFieldOf(given) : given;
   if (!(field instanceof Sql) || target.codec === field.codec) return given;
 
@@ -306,7 +306,10 @@ export function inUnitOf(target: Sql, given: unknown, isCompared = false): unkno
   const { kind } = field.kind === undefined ? FIELDS_OF_VALUES.get(field) ?? field : field;
   const isDecimal = target.kind === "numeric" || kind === "numeric";
   const result = rescaled(new Sql(innerValue(given, kind).chunks, kind), factor, isDecimal);
-  if (isCompared && result.kind === "real" && isInteger(target)) return withoutNoise(result);
+  if (use === "compared" && result.kind === "real" && isInteger(target)) {
+    return withoutNoise(result);
+  }
+  if (use === "stored" && isInteger(target)) return result;
   if (!isDecimal || target.kind === "numeric") return result;
   // A decimal is converted first, since 19.99 * 100 is less than 1999 in doubles.
   return asDouble(result);
