@@ -1,5 +1,6 @@
 import type { StatementSync } from "node:sqlite";
 import { nodeSqlite } from "../sqlite/node_sqlite.ts";
+import { findNarrowedUniques } from "./_narrowed_uniques.ts";
 import { apply, nameViewColumns } from "./_sqlite_apply.ts";
 import { defaultInFormat } from "../ddl/time_defaults.ts";
 import { BOOKKEEPING_TABLES } from "../adoption/unmanaged_tables.ts";
@@ -294,6 +295,12 @@ function diffTable(
   const name = quote(target.name);
   const old = parseTable(source.sql);
   const wanted = parseTable(target.sql);
+  losses.push(...findNarrowedUniques(
+    target.name,
+    { table: old, indexes: listIndexMeanings(source) },
+    { table: wanted, indexes: listIndexMeanings(target) },
+  ));
+
   const indexes = diffIndexes(source, target, sharedClauses(wanted));
   const added = wanted.columns.filter((column) => !has(old, column.name));
   if (isSameTable(old, wanted, indexes.uniques) && added.every(isAddable)) {
@@ -392,6 +399,10 @@ export function indexMeaning(sql: string): { meaning: string; columns: string; i
     columns: unique ? columns : "",
     isPlain,
   };
+}
+
+function listIndexMeanings({ indexes }: TableDescription): string[] {
+  return Array.from(indexes.values(), (sql) => indexMeaning(sql).meaning);
 }
 
 /**

@@ -44,3 +44,51 @@ Deno.test("A table that has a function of ours opens, and migrates to SQLite's o
   await orm.migrateDown(db, history);
   assertEquals(await db.query(raw("SELECT a, b FROM t")), [{ a: "JÖRG", b: "jörg" }]);
 });
+
+const withIndex = (key) =>
+  table("t", { a: text() }, (t) => ({
+    indexes: [{ name: "t_key", columns: [key(t.a)], unique: true }],
+  }));
+const withColumn = (key) =>
+  table("t", { a: text(), b: text().generatedAs(key(a), { stored: true }).unique() });
+
+const UNIQUE_RULES = [
+  [
+    "an index",
+    withIndex,
+    `CREATE TABLE "t" ("a" TEXT); CREATE UNIQUE INDEX "t_key" ON "t" ((unicode_lower("a")));`,
+  ],
+  [
+    "a generated column",
+    withColumn,
+    `CREATE TABLE "t" ("a" TEXT, "b" TEXT GENERATED ALWAYS AS (unicode_lower("a")) STORED UNIQUE);`,
+  ],
+];
+
+for (const [name, modelOf, up] of UNIQUE_RULES) {
+  Deno.test(`A unique rule needs consent to cover only A to Z: ${name}`, async () => {
+    const history = [{ name: "0001_start", up, down: "" }];
+    await using db = orm.memory();
+    await orm.migrateUp(db, history);
+    assertEquals(await orm.generateMigration(history, [modelOf(orm.lower)], "none"), undefined);
+
+    const models = [modelOf((column) => sql`lower(${column})`)];
+    await assertRejects(() => orm.pushSchema(db, models), DatabaseError, "the builder lower()");
+    history.push(await orm.generateMigration(history, models, "own"));
+    await assertRejects(() => orm.migrateUp(db, history), DatabaseError, "the builder lower()");
+
+    await orm.migrateUp(db, history, { allowLoss: true });
+    await db.run(raw("INSERT INTO t (a) VALUES ('é'), ('É')"));
+    assertEquals(await db.query(raw("SELECT count(*) AS n FROM t")), [{ n: 2 }]);
+  });
+}
+
+Deno.test("An upsert whose expression matches no index names the remedy", async () => {
+  await using db = orm.memory();
+  await db.createTables(withIndex(orm.lower));
+  const model = withIndex((column) => sql`lower(${column})`);
+  const upsert = db.insert(model).values({ a: "x" })
+    .onConflict({ columns: [sql`lower(${model.a})`] });
+  const error = await assertRejects(() => upsert.run(), DatabaseError, "the builder lower()");
+  assertEquals(error.code, "bad_query");
+});

@@ -91,6 +91,11 @@ export function translate(error: unknown, query: string): DatabaseError {
     const name = (column[1] ?? column[2])?.split(" - ")[0]?.split(".").at(-1);
     return new DatabaseError("missing_column", message, { ...details, column: name });
   }
+  if (message.startsWith("ON CONFLICT clause does not match")) {
+    const remedy = "give onConflict() the columns, expressions and indexWhere of a unique index. " +
+      "An index for the case of all letters needs the builder lower() or upper(), not plain SQL";
+    return new DatabaseError("bad_query", `${message}: ${remedy}`, details);
+  }
   if (/syntax error|incomplete input|unrecognized token/.test(message)) {
     return new DatabaseError("syntax", message, details);
   }
