@@ -7,16 +7,15 @@ import { isEpoch } from "./_stored_forms.ts";
 export type OnDifference = (place: string, reason: string) => void;
 
 const TIME_BUILDERS = "replace the plain SQL with the ORM's dateAdd(), dateTrunc(), cast(), " +
-  "sum(), max(), gt() and the like, or name the kind with reads()";
+  "sum(), max(), gt() and the like";
 const DOUBLES = "it calculates with doubles here, not with decimals; use multiply(), round() and " +
   "cast() with decimals";
 const REASONS: Partial<Record<PlainType, string>> = {
   numeric: "it compares decimals as text, and calculates with doubles; use add(), multiply(), " +
-    'cast(), sum(), max(), gt() and the like, or name the kind with reads("numeric")',
+    "cast(), sum(), max(), gt() and the like",
   fraction: DOUBLES,
   computed: DOUBLES,
-  json:
-    'it takes JSON as text; use jsonGet(), eq() and the like, or name the kind with reads("json")',
+  json: "it takes JSON as text; use jsonGet(), eq() and the like",
   member: "its ->> gives numbers and booleans, not their text; use jsonText() or jsonNumber()",
   clock: "its clock has another format; use now(), with dateAdd() or dateSubtract()",
 };
@@ -28,7 +27,9 @@ export function reasonFor(type: PlainType): string {
 
 /** The same for plain SQL that is right, but whose result reaches a builder without its kind. */
 export function reasonForResult(type: PlainType): string {
-  return REASONS[type] ?? `${storageOf(type)}; add .reads("${type}") to say what this SQL returns`;
+  const advice = `add .reads("${type}") to say what this SQL returns`;
+  if (type === "numeric" || type === "json") return `${REASONS[type]}, or ${advice}`;
+  return REASONS[type] ?? `${storageOf(type)}; ${advice}`;
 }
 
 function storageOf(type: PlainType): string {

@@ -97,8 +97,12 @@ export const ORDINARY: RegExp =
 const NUMBER = /^(?:integer|real|numeric|fraction|computed)$/;
 /** The other types whose stored form is the text that PostgreSQL prints. */
 const PRINTED = /^(?:numeric|date|time|interval|clock)$/;
-/** The aggregates of decimals. The others are those of the sort keys. */
-const DECIMAL_AGGREGATES: Record<string, string> = { sum: "decimal_sum", avg: "decimal_mean" };
+/** The functions that need only another name for decimals. */
+const DECIMAL_CALLS: Record<string, string> = {
+  sum: "decimal_sum",
+  avg: "decimal_mean",
+  nullif: "decimal_nullif",
+};
 const TEXT_FUNCTION =
   /^(?:lower|upper|[lr]?trim|substr(?:ing)?|replace|concat(?:_ws)?|string_agg|length|\|\|)$/;
 /** The types by which one decides the type of a choice or a calculation, before all later ones. */
@@ -581,7 +585,10 @@ class Checker implements Rules<Term> {
   #findExactCall(name: string, operands: readonly Term[], span: Span): (() => void) | undefined {
     const [first, second] = operands as [Term, Term?];
     const isExtreme = name === "min" || name === "max";
-    const isKnown = isExtreme || /^(?:[-+]|round|sum|avg)$/.test(name);
+    const isOfDecimals = !this.#columns &&
+      operands.every(({ type }) => /^(?:integer|numeric|fraction|string|null)$/.test(type));
+    const isKnown = isExtreme || /^(?:[-+]|round|sum|avg)$/.test(name) ||
+      (isOfDecimals && /^(?:abs|nullif)$/.test(name));
     if (!isKnown || this.#words[span.start + 2] === "DISTINCT") return undefined;
 
     const call: Term = { ...span, type: "numeric" };
@@ -597,7 +604,10 @@ class Checker implements Rules<Term> {
         this.#edited[span.start] = "decimal_round";
         if (second === undefined) this.#wrap(first, "", ", 0", true);
         this.#wrap(call, "json_extract(", ", '$')", true);
-      } else this.#edited[span.start] = DECIMAL_AGGREGATES[name] ?? "";
+      } else if (name === "abs") {
+        this.#edited[span.start] = "without_key";
+        this.#wrap(call, "ltrim(", ", '-')", true);
+      } else this.#edited[span.start] = DECIMAL_CALLS[name] ?? "";
     };
   }
 

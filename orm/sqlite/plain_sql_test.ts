@@ -45,6 +45,11 @@ const SAME = [
   ["select", "round(-$p / 3, 1)", numeric, ["-3.4", "-3.3", "33.3", null]],
   ["select", "sum(CASE WHEN $q > 0 THEN $p ELSE 0 END) OVER ()", numeric, Array(4).fill("20.05")],
   ["select", "max($p) OVER ()", numeric, Array(4).fill("10.10")],
+  ["select", "abs($p)", numeric, ["10.10", "9.95", "100.00", null]],
+  ["select", "nullif($p, 10.1)", numeric, [null, "9.95", "-100.00", null]],
+  ["select", "nullif($p, NULL)", numeric, ["10.10", "9.95", "-100.00", null]],
+  ["select", "$p / nullif($p - $p, 0)", numeric, Array(4).fill(null)],
+  ["where", "abs($p) > 10", boolean, [1, 3]],
   ["where", "$p * 3 = 30.3", boolean, [1]],
   ["where", "$p IN (10.1, 7)", boolean, [1]],
   ["orderBy", "$p DESC NULLS LAST", money, [1, 2, 3, 4]],
@@ -164,7 +169,11 @@ Deno.test("SQLite refuses a list of sort keys, and a window's max() without a ki
   const sorted = ids(db).orderBy(sql`${base.ok} DESC, ${base.p}`);
   await assertRejects(() => sorted.find(), DatabaseError, "each key by itself");
   const v = sql`coalesce(${orm.max(base.iv)} OVER (), NULL)`;
-  await assertRejects(() => db.select({ v }).from(base).find(), DatabaseError, "reads()");
+  await assertRejects(
+    () => db.select({ v }).from(base).find(),
+    DatabaseError,
+    '.reads("interval")',
+  );
 });
 
 /** Position, SQL, the column that takes its value, and SQLite's own result. */
@@ -218,7 +227,7 @@ const DEFINED = ["generated", "check", "checkTemplate"];
 /** Positions, SQL, the column that takes its value, and the advice of the refusal. */
 const REFUSED = [
   [["generated"], "CASE $p WHEN 10.1 THEN 'a' END", text, "gt()"],
-  [["set", "generated"], "nullif($p, 10.1)", numeric, "decimals"],
+  [["generated"], "nullif($p, 10.1)", numeric, "decimals"],
   [DEFINED, "$p IS DISTINCT FROM 10.1", boolean, "gt()"],
   [DEFINED, "($p, $q) > (9.99, 1)", boolean, "gt()"],
   [DEFINED, "$j ->> 'a' = '10'", boolean, "jsonText()"],
@@ -398,4 +407,18 @@ Deno.test("A refusal says how a time is stored, and its advice works", async () 
     assert(message.includes(`as ${stored}`) && !message.includes("max()"), message);
     assertEquals(await read(latest.reads(kind)), { v: at });
   }
+});
+
+Deno.test("A refusal advises reads() only where that helps", async () => {
+  await using db = orm.memory();
+  await fill(db);
+  const select = (v) => db.select({ v }).from(base).first();
+  for (const refused of [sql`${base.p} % 2`, sql`sign(${base.p})`.reads("numeric")]) {
+    const { message } = await assertRejects(() => select(refused), DatabaseError);
+    assert(!message.includes('reads("numeric")'), message);
+  }
+
+  const size = sql`abs(${base.p})`;
+  await assertRejects(() => select(orm.max(size)), DatabaseError, '.reads("numeric")');
+  assertEquals(await select(orm.max(size.reads("numeric"))), { v: "100.00" });
 });

@@ -312,7 +312,7 @@ class Template<T = unknown> extends Sql<T> {
       if (CHANGES_SCHEMA.test(text) && verdict.text.includes("interval_key(")) {
         refuse(reasonFor("interval"));
       }
-      if (extreme) refuse(reasonFor(extreme.kind!));
+      if (extreme) refuse(reasonForResult(extreme.kind!));
 
       const isList = type === undefined && pieces.some(({ kind }) => kind! in SORT_KEYS);
       const isPlaced = setting.target === undefined && type !== undefined && !ORDINARY.test(type);

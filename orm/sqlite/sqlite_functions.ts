@@ -69,6 +69,11 @@ export function addFunctions(database: DatabaseSync): void {
     OPTIONS,
     (x) => x === null ? null : decimalOrder(withoutKey(String(x))),
   );
+  functions.function("decimal_nullif", OPTIONS, (x, y) => {
+    if (x === null) return null;
+    const decimal = withoutKey(String(x));
+    return y !== null && decimalKey(decimal) === decimalKey(withoutKey(String(y))) ? null : decimal;
+  });
   for (const [name, operator] of DECIMAL_OPERATORS) {
     functions.function(
       name,
