@@ -136,9 +136,11 @@ export type Include<T extends TableMap, R, K> = {
  * @category Relations
  */
 export type NestedRow<T extends TableMap, R, K extends string> =
-  & Written<InferUpdate<T[K]>, T[K]>
+  & Omit<Written<InferUpdate<T[K]>, T[K]>, RelationNames<R, K>>
   & {
-    readonly [P in Exclude<RelationNames<R, K>, keyof T[K]>]?:
+    readonly [P in RelationNames<R, K>]?:
+      | (P extends keyof Written<InferUpdate<T[K]>, T[K]> ? Written<InferUpdate<T[K]>, T[K]>[P]
+        : never)
       | (RelationAt<R, K, P> extends Relation<infer To, infer Kind>
         ? Kind extends "many" ? readonly NestedRow<T, R, To>[] : NestedRow<T, R, To> | null
         : never)

@@ -1,4 +1,5 @@
 /** Inserts rows together with the rows of their relations. */
+import { isPlainObject } from "../../_internal/records.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Executor } from "../execution/executor.ts";
 import { Insert } from "../insert.ts";
@@ -88,7 +89,9 @@ export class NestedInsert {
     const own = { ...row };
     const nested = Object.entries(row).flatMap(([key, given]) => {
       const relation = this.#models.relation(name, key);
-      if (relation === undefined || this.#models.info(name).columns.has(key)) return [];
+      const column = this.#models.info(name).columns.get(key);
+      const isValue = column !== undefined && (column.kind === "json" || !isPlainObject(given));
+      if (relation === undefined || isValue) return [];
 
       delete own[key];
       if (given === undefined || given === null) return [];

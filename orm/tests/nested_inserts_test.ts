@@ -58,3 +58,15 @@ databaseTest("`Schema.insert()` inserts all rows or none", async (db) => {
     assertEquals(await db.select().from(users).count(), 0, name);
   }
 });
+
+databaseTest("`Schema.insert()` takes a row for a relation with its column's name", async (db) => {
+  const notes = table("notes", { id: id(), tag: integer().references(() => tags.id) });
+  const named = new Schema({ tags, notes }, {
+    notes: { tag: one("tags", { from: "tag", to: "id" }) },
+  });
+  await db.createTables(tags, notes);
+  assertEquals(await named.insert(db, "notes", { tag: { name: "tea" } }), { id: 1, tag: 1 });
+  assertEquals(await named.insert(db, "notes", { tag: 1 }), { id: 2, tag: 1 });
+  assertEquals(await named.insert(db, "notes", { tag: null }), { id: 3, tag: null });
+  assertEquals(await db.select().from(tags).find(), [{ id: 1, name: "tea" }]);
+});
