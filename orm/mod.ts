@@ -12,7 +12,7 @@
  * Builders are immutable. A change runs at `run()`, and a select at `find()`, `first()`, `count()`
  * or `stream()`. Values are always parameters. One program gives the same results on both databases.
  *
- * Left out: MySQL and SQL Server, nested writes, and a graphical studio.
+ * Left out: MySQL, SQL Server and a graphical studio.
  *
  * @example
  * ```ts

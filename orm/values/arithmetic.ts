@@ -53,7 +53,11 @@ export type ArithmeticOperator = "+" | "-" | "*" | "/";
  * @category Queries
  */
 export interface DivideOptions {
-  /** Whether 7 by 2 is 3.5, or 3. Two whole numbers need it, and only they can drop the fraction. */
+  /**
+   * Whether 7 by 2 is 3.5, or 3. Two whole numbers need it, and only they can drop the fraction.
+   *
+   * @default {none for two whole numbers, otherwise `true`}
+   */
   keepFraction?: boolean;
 }
 
