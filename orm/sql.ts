@@ -3,6 +3,7 @@ import { refuseMembers } from "../_internal/refuse_members.ts";
 import { MISSING_IN_EXPRESSION } from "./base/missing_members.ts";
 import { isDated } from "./values/times.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
+import type { Codec } from "./values/codec.ts";
 import type { ValueKind } from "./values/value_kind.ts";
 import { DatabaseError } from "./errors.ts";
 
@@ -106,17 +107,7 @@ export interface StoredColumn {
   readonly isComputed?: boolean;
 }
 
-/**
- * The conversion between stored values and a type of the program's. It never sees null.
- *
- * @category Expressions
- */
-export interface Codec<T = unknown, Stored = unknown> {
-  /** Converts a value that was read. */
-  read(stored: Stored): T;
-  /** Converts a value that is written or compared with. */
-  write(value: T): Stored;
-}
+export type { Codec };
 
 /**
  * Text that depends on the dialect.

@@ -2,7 +2,7 @@
 import { checkOptions, oneOf } from "../../_internal/options.ts";
 import { BAD_QUERY } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
-import type { Codec } from "../sql.ts";
+import type { Codec } from "../values/codec.ts";
 import { isNumberKind, type Mapping, tidy, tidyRatio } from "../values/mappings.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 

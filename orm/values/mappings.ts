@@ -5,7 +5,7 @@
  * @module
  */
 import type { ValueKind } from "./value_kind.ts";
-import type { Codec, Sql } from "../sql.ts";
+import type { Codec } from "./codec.ts";
 import { DOUBLE_DIGITS, writeDecimal } from "../base/decimal.ts";
 
 /** How the program's values relate to the stored ones. */
@@ -24,6 +24,12 @@ export interface Mapping {
   readonly tickMs?: number | undefined;
   /** The object that `mapped()` was given, which several columns may share. */
   readonly source?: Codec;
+}
+
+/** An expression, as far as its mapping goes. */
+interface Typed {
+  readonly kind: ValueKind | undefined;
+  readonly codec: Codec | undefined;
 }
 
 /** Fewer digits than a double has, so that the noise of `n * 0.01` does not count. */
@@ -50,7 +56,7 @@ export function declaredMapping(codec: Codec): Mapping {
 }
 
 /** The mapping of an expression of numbers; `undefined` if it has none, or is of another kind. */
-export function mappingOf({ codec, kind }: Sql): Mapping | undefined {
+export function mappingOf({ codec, kind }: Typed): Mapping | undefined {
   return codec !== undefined && isNumberKind(kind) ? declaredMapping(codec) : undefined;
 }
 
@@ -91,7 +97,7 @@ function storedAs(kind: ValueKind | undefined): (number: number) => unknown {
 }
 
 /** The codec of a mapped number, for its stored values in another kind of numbers. */
-export function codecAs(expression: Sql, to: ValueKind): Codec | undefined {
+export function codecAs(expression: Typed, to: ValueKind): Codec | undefined {
   const { codec, kind: from } = expression;
   if (from === to) return codec;
 
@@ -102,7 +108,7 @@ export function codecAs(expression: Sql, to: ValueKind): Codec | undefined {
 }
 
 /** Whether two expressions are declared to store each value alike: by one mapping, or in one unit. */
-export function storeAlike(first: Sql, second: Sql): boolean {
+export function storeAlike(first: Typed, second: Typed): boolean {
   if (first.codec === second.codec) return true;
 
   const [one, other] = [first, second].map(({ codec, kind }) =>
