@@ -1,4 +1,6 @@
-/** The care of database files that SQLite does not take itself. */
+/** Creates SQLite files with mode 600, and detects their removal. */
+import type { Stats } from "node:fs";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { DatabaseError } from "../errors.ts";
 
@@ -6,13 +8,13 @@ const PRIVATE_MODE = 0o600;
 /** How long the result of a look at the file holds. A look costs more than a small write. */
 const CHECK_INTERVAL_MS = 500;
 
-function statOf(path: string): Deno.FileInfo | undefined {
+/** Uses `node:fs`, since `Deno.*` would bring its stand-in for Node.js into every bundle of `Database`. */
+function statOf(path: string): Stats | undefined {
   try {
-    return Deno.statSync(path);
+    return requireBuiltIn("node:fs", "look at a database's file").statSync(path);
   } catch (error) {
-    const isAbsent = error instanceof Deno.errors.NotFound ||
-      (error as { code?: string }).code === "ENOTDIR";
-    if (!isAbsent) throw error;
+    const { code } = error as { code?: string };
+    if (code !== "ENOENT" && code !== "ENOTDIR") throw error;
   }
 }
 
@@ -29,7 +31,7 @@ export function createPrivately(path: string): void {
 /** Refuses the target of a backup if it holds anything. */
 export function refuseToReplace(path: string): void {
   const info = statOf(path);
-  if (!info?.isFile || info.size === 0) return;
+  if (!info?.isFile() || info.size === 0) return;
   throw new DatabaseError(
     "bad_query",
     `Cannot back up to ${path}: the file exists. Choose another name, or pass { replace: true }`,
