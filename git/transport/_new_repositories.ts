@@ -28,6 +28,13 @@ function listNames(folder: ByteString): ByteString[] {
   return listDirectory(folder).map(({ name }) => name);
 }
 
+/** Lists a folder and its parents up to the first that exists. Those above it may not be readable. */
+function listAbsentFolders(path: ByteString): ByteString[] {
+  const folders = [path, ...directoriesAbove(path).reverse()];
+  const end = folders.findIndex((folder) => folder === "" || exists(folder));
+  return end < 0 ? folders : folders.slice(0, end);
+}
+
 /** Creates repositories, and removes those that are still unused when their last request ends. */
 export class NewRepositories {
   readonly #creations = new Map<ByteString, Creation>();
@@ -41,9 +48,7 @@ export class NewRepositories {
   open(path: ByteString, scope: RequestScope, { isAbsent }: { isAbsent: boolean }): Repository {
     const environment = this.#environment;
     if (isAbsent && !this.#creations.has(path)) {
-      const folders = [...directoriesAbove(path), path]
-        .filter((folder) => folder !== "" && !exists(folder))
-        .sort((a, b) => b.length - a.length);
+      const folders = listAbsentFolders(path);
       const formerNames = new Set(listNames(path));
       Repository.init(decodeText(path), { bare: true, environment }).close();
       this.#creations.set(path, { folders, formerNames, requestCount: 0 });
