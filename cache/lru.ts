@@ -89,7 +89,7 @@ export interface LruCache<K, V> {
    * assertEquals(await cache.getOrLoad("four", (key) => key.length), 4);
    * ```
    */
-  getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions): Promise<V>;
+  getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions<V>): Promise<V>;
   /**
    * Removes an entry, and tells whether it was there. A load in progress then stores nothing.
    *

@@ -143,6 +143,7 @@ export type {
   Include,
   Loaded,
   LoadedRelations,
+  NestedRow,
   PrepareFindOptions,
   RelationAt,
   RelationNames,

@@ -113,7 +113,7 @@ ifAllowed.test(
     const id = await site.commit(START);
     site.onDeploy = () => Promise.reject(new PlatformError("failed", "It crashed:\n[shop-1] boom"));
     await site.push(false, "remote: [shop-1] boom");
-    assertEquals(await site.git("ls-remote", site.url), [true, ""]);
+    assertStringIncludes((await site.git("ls-remote", site.url))[1], "Repository not found");
     site.onDeploy = () => {};
     await site.push(true, "new branch");
     assertStringIncludes((await site.git("ls-remote", site.url))[1], `${id}\tHEAD`);
