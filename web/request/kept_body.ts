@@ -1,6 +1,15 @@
 /** Lets the body of the platform's own request be read again. */
+import { EXACT_VALUES, isExactField } from "../forms/exact_values.ts";
 import { invalidBody } from "./body_error.ts";
-import { BodyReaders, CONTENT, type Content, contentOf, joined } from "./body_readers.ts";
+import {
+  BodyReaders,
+  CONTENT,
+  type Content,
+  contentOf,
+  type Field,
+  FIELDS,
+  joined,
+} from "./body_readers.ts";
 import { copyRequest } from "./copy_request.ts";
 import { mixerOf } from "./mix_in.ts";
 import { parsedLimitOf, raiseParsedLimit } from "./parsed_limit.ts";
@@ -51,13 +60,23 @@ class KeptBody {
     return keepClone(clone, this, readForm && { readForm });
   }
 
-  async formData(this: Keeping): Promise<FormData> {
-    // The request can then still be passed on.
-    this[KEPT].readsClone = true;
-    const source = new Response(joined(await contentOf(this)), { headers: this.headers });
-    return await (this[KEPT].readForm?.(source, { textBytes: parsedLimitOf(this) }) ??
-      source.formData().catch((error) => Promise.reject(invalidBody(error))));
+  async [FIELDS](this: Keeping): Promise<readonly Field[]> {
+    return [...await readSentForm(this)];
   }
+
+  async formData(this: Keeping): Promise<FormData> {
+    const form = await readSentForm(this);
+    if (isExactField([EXACT_VALUES, form.get(EXACT_VALUES) ?? ""])) form.delete(EXACT_VALUES);
+    return form;
+  }
+}
+
+async function readSentForm(request: Keeping): Promise<FormData> {
+  // The request can then still be passed on.
+  request[KEPT].readsClone = true;
+  const source = new Response(joined(await contentOf(request)), { headers: request.headers });
+  return await (request[KEPT].readForm?.(source, { textBytes: parsedLimitOf(request) }) ??
+    source.formData().catch((error) => Promise.reject(invalidBody(error))));
 }
 
 const mixIn = mixerOf(BodyReaders, KeptBody);

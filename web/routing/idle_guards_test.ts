@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App, bearerAuth, cors, every, except, serve, staticFiles } from "../mod.ts";
 
@@ -133,7 +134,12 @@ Deno.test("a group without a prefix guards its own routes only", async () => {
 });
 
 ifAllowed.test("`staticFiles()` for one path does not serve its root below that path", async () => {
-  const app = new App().use("/README.md", staticFiles({ root: "." }));
+  using folder = temporaryFolder();
+  for (const name of ["README.md", "LICENSE"]) {
+    Deno.writeTextFileSync(`${folder.path}/${name}`, name);
+  }
+
+  const app = new App().use("/README.md", staticFiles({ root: folder.path }));
   assertEquals((await app.request("/README.md", { method: "HEAD" })).status, 200);
   assertEquals((await app.request("/README.md/LICENSE", { method: "HEAD" })).status, 404);
 });

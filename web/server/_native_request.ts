@@ -3,7 +3,14 @@
  * Bun, workerd and browsers. A program reads the body and the signal from the lazy request, and only
  * the platform reads the stream.
  */
-import { BodyReaders, CONTENT, type Content } from "../request/body_readers.ts";
+import {
+  BodyReaders,
+  CONTENT,
+  type Content,
+  type Field,
+  FIELDS,
+  fieldsOf,
+} from "../request/body_readers.ts";
 import { BEHIND, FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers } from "../request/mix_in.ts";
 import { abortLater, canAbortLater } from "./_native_abort.ts";
@@ -56,6 +63,10 @@ function defineFront(): FrontClass {
 
     [CONTENT](): Promise<Content> {
       return this[BEHIND][CONTENT]();
+    }
+
+    [FIELDS](): Promise<readonly Field[]> {
+      return fieldsOf(this[BEHIND] as Request);
     }
 
     [FOR_OTHERS](): Request {

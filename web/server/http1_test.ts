@@ -882,7 +882,8 @@ ifAllowed.test({
   name: "`serve()` speaks TLS, and gives up on a handshake that does not come",
   async fn() {
     const { ca, cert, key } = certificates;
-    const limits = { handshakeTimeoutMs: 300 };
+    // The real handshake must fit into this on a busy machine too.
+    const limits = { handshakeTimeoutMs: 2_000 };
     await using server = serve({ port: 0, tls: { cert, key }, limits }, async (request, info) => {
       return new Response(
         `${new URL(request.url).protocol} ${info.secure} ${await request.text()}`,
