@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { RedisCluster } from "../../../cache/redis_client/mod.ts";
+import { RedisClient, RedisCluster } from "../../../cache/redis_client/mod.ts";
 import { RedisServer } from "../server.ts";
 import { ask } from "./_test_cluster.ts";
 
@@ -48,6 +48,14 @@ ifAllowed.test("a counter loses no increment through `moveSlot()` and `failover(
     isOver = true;
   }
   await counting;
+  {
+    // Replication is asynchronous, and the former primary may still be catching up.
+    await using primary = await RedisClient.connect(cluster.primaryOf("counter").url, {
+      password: "secret",
+    });
+    await primary.command("INCRBY", "counter", 0);
+    await until("the replica has all", async () => await primary.command("WAIT", 1, 100) === 1);
+  }
   await cluster.stop(cluster.primaryOf("counter"));
   assertEquals([cluster.primaries.length, cluster.replicas.length], [3, 2]);
   assertEquals(await redis.mget("counter", "{counter}249"), [String(count), "249"]);
