@@ -24,7 +24,7 @@ export interface RedisStoreOptions {
 
 /**
  * Makes the second tier of a `TieredCache` that keeps its values in Redis. A value that JSON can hold is
- * stored as JSON. Dates, `bigint`, bytes, maps, sets, URLs and Temporal values keep their types.
+ * stored as JSON, behind a header. Dates, `bigint`, bytes, maps, sets, URLs and Temporal values keep their types.
  *
  * While a value is being loaded, a key that starts with `groundwork-lease:` holds a lease, which any
  * write or removal revokes. Those of tags and `clear()` start with `groundwork-tag:`.
@@ -39,9 +39,10 @@ export interface RedisStoreOptions {
  * await using server = await RedisServer.start({ port: 0 });
  * await using redis = await RedisClient.connect(server.url);
  * const local = new LruCache<string, { name: string }>({ maxEntries: 100, ttlMs: 5_000 });
- * const users = new TieredCache(local, redisStore(redis, { prefix: "users:" }));
+ * const store = redisStore<string, { name: string }>(redis, { prefix: "users:" });
+ * const users = new TieredCache(local, store);
  * await users.getOrLoad("7", () => ({ name: "Ada" }), { ttlMs: 60_000 });
- * assertEquals(await redis.get("users:7"), '{"name":"Ada"}');
+ * assertEquals(await store.get("7"), { name: "Ada" });
  * ```
  *
  * @throws {TypeError} From the store's methods, for a key that is neither a string nor a number, and for

@@ -6,7 +6,7 @@ const seeded = new LruCache({ maxEntries: 9, ttlMs: 3_600_000, sweepIntervalMs: 
 seeded.set("key", "seed");
 const lasting = new LruCache({ maxEntries: 9 });
 const stale = new LruCache({ maxEntries: 9, ttlMs: 0, staleWhileRevalidateMs: 3_600_000 });
-const early = new LruCache({ maxEntries: 9, ttlMs: 3_600_000, refreshAheadMs: 3_600_000 });
+const early = new LruCache({ maxEntries: 9, ttlMs: 3_600_000, refreshAheadMs: 3_599_999 });
 
 export default {
   async fetch(request: Request, _: unknown, context: { waitUntil(work: Promise<unknown>): void }) {
