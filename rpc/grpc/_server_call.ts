@@ -356,7 +356,9 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
       this.#sendStatus(undefined);
     } catch (error) {
       const failure = toGrpcError(error);
-      if (this.#isEnded || isPublicStatus(error)) this.#sendStatus(failure);
+      // A client that cancels its call has not made the handler fail.
+      const isCancellation = this.cancelled && error === this.signal.reason;
+      if (this.#isEnded || isCancellation || isPublicStatus(error)) this.#sendStatus(failure);
       else {
         this.#sendStatus(new GrpcError(failure.code, "Unknown Error", failure.metadata));
         this.#logError("a handler failed", { error });
