@@ -21,7 +21,9 @@ export type Stamper = (data: Uint8Array) => Uint8Array | undefined;
 
 /** Attaches a machine that asks for it, and returns its function for proposals. */
 export function attach(machine: object, leadership: Leadership): Stamper | undefined {
-  return (machine as { [ATTACH]?(leadership: Leadership): Stamper })[ATTACH]?.(leadership);
+  // A `Proxy` may throw for a name that it lacks, or make up a method.
+  if (!(ATTACH in machine)) return undefined;
+  return (machine as { [ATTACH](leadership: Leadership): Stamper })[ATTACH](leadership);
 }
 
 /** The wall clocks of other members, carried forward by this member's monotonic clock. */
