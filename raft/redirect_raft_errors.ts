@@ -1,4 +1,4 @@
-import { NotHereError, RpcError } from "../rpc/mod.ts";
+import { NotHereError, RpcError } from "../rpc/core/internal.ts";
 import { RaftError, type RaftErrorCode } from "./errors.ts";
 
 /** After these the operation has had no effect, and another member may serve it. */

@@ -9,7 +9,7 @@
  * An error's stack is left out, since it differs between members.
  */
 import { codecs } from "../../kv/mod.ts";
-import { RpcError } from "../../rpc/mod.ts";
+import { RpcError } from "../../rpc/core/internal.ts";
 import { RaftError } from "../errors.ts";
 import type { CommandOutcome, ErrorClass } from "./types.ts";
 

@@ -1,7 +1,7 @@
 /** Follows the history of a state, for `ReplicatedStore.watch()`. */
 import { compareBytes } from "../../kv/internal.ts";
 import type { Codec, Namespace, NamespaceRange } from "../../kv/mod.ts";
-import { currentPositions } from "../../rpc/internal.ts";
+import { currentPositions } from "../../rpc/core/internal.ts";
 import { RaftError } from "../errors.ts";
 import type { HistoryRecord, Write } from "./_history.ts";
 import type { StoreChange, StoreEvent } from "./types.ts";

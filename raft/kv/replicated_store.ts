@@ -2,8 +2,7 @@ import { checkOptions, checkValue, either, integer } from "../../_internal/optio
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { codecOf } from "../../kv/internal.ts";
 import type { Codec, Encoded, Encoding } from "../../kv/mod.ts";
-import { markStart, runningCall } from "../../rpc/internal.ts";
-import { shutdownSignal } from "../../rpc/mod.ts";
+import { markStart, runningCall, shutdownSignal } from "../../rpc/core/internal.ts";
 import { OPERATION_RULES, POLICY } from "../_options.ts";
 import { inDoubt, RaftError } from "../errors.ts";
 import { RaftNode, type ReadOptions } from "../node.ts";
