@@ -20,12 +20,12 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   rpc: {
     // Loaded on first use: the registry's HTTP server, and the client that dials WebSockets through proxies.
     ...{ "web": 7, "web/server": 30, "web/server/arrival": 1, "web/static": 1 },
-    ...{ "web/routing": 8, "web/telemetry": 2 },
+    ...{ "web/routing": 8, "web/telemetry": 2, "web/forms": 1 },
     ...{ "web/request": 26, "web/response": 9, "web/failures": 2 },
     ...{ "web/websocket": 18, "web/websocket/client": 1, "web/http_client": 16, "web/http2": 24 },
   },
   raft: {
-    ...{ "rpc": 17, "rpc/calls": 11, "rpc/connection": 9, "rpc/codecs": 7, "rpc/balancing": 1 },
+    ...{ "rpc": 18, "rpc/calls": 13, "rpc/connection": 10, "rpc/codecs": 7, "rpc/balancing": 1 },
     ...{ "rpc/http": 3, "rpc/core": 4 },
     ...WEBSOCKET_SERVER,
   },
