@@ -10,6 +10,7 @@ import {
 } from "@std/assert";
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
+import { ManualClock } from "../../_internal/manual_clock.ts";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
@@ -19,6 +20,8 @@ import { readPublic, readResponse, readsSlots } from "./http1_response.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { TICK_MS } from "./_server_clock.ts";
 
 const HOST = "Host: a.test\r\n";
 
@@ -747,17 +750,32 @@ ifAllowed.test("`info.upgrade()` hands the connection over with the bytes that c
   assertEquals(statuses(refused), [500]);
 });
 
+/** Makes a request on a new connection, after which the server has read what the others have sent. */
+async function catchUp(server: HttpServer): Promise<void> {
+  using client = await Client.connect(server);
+  await client.send(`GET / HTTP/1.1\r\n${HOST}Connection: close\r\n\r\n`);
+  assertEquals(statuses(await client.rest()), [200]);
+}
+
 ifAllowed.test("A slow head is answered with 408, and an idle connection is closed", async () => {
-  const limits = { headTimeoutMs: 300, idleTimeoutMs: 300 };
-  await using server = serve({ port: 0, limits }, () => new Response("ok"));
+  const clock = new ManualClock();
+  const limits = { headTimeoutMs: 2 * TICK_MS, idleTimeoutMs: 2 * TICK_MS };
+  await using server = serve({ port: 0, limits, clock }, () => new Response("ok"));
   using slow = await Client.connect(server);
   using idle = await Client.connect(server);
   using silent = await Client.connect(server);
   await slow.send("GET / HTTP/1.1\r\nHo");
   await idle.send(`GET / HTTP/1.1\r\n${HOST}\r\n`);
-  const drip = setInterval(() => slow.send("o").catch(() => {}), 50);
-  const [answer, kept, nothing] = await Promise.all([slow.rest(), idle.rest(), silent.rest()]);
-  clearInterval(drip);
+  const kept = await idle.until("\r\n\r\nok");
+
+  // A timeout ends a tick after its time, and further bytes of the head do not extend it.
+  for (let tick = 0; tick < 3; tick++) {
+    await slow.send("o");
+    await catchUp(server);
+    await clock.advance(TICK_MS);
+  }
+
+  const [answer, , nothing] = await Promise.all([slow.rest(), idle.rest(), silent.rest()]);
   assertEquals(statuses(answer), [408]);
   assertEquals(statuses(kept), [200]);
   assertEquals(nothing, "");
@@ -765,13 +783,17 @@ ifAllowed.test("A slow head is answered with 408, and an idle connection is clos
 
 ifAllowed.test("What comes after 408 is not handled, though it would complete the head", async () => {
   let handled = 0;
-  await using server = serve({ port: 0, limits: { headTimeoutMs: 200 } }, () => {
+  const clock = new ManualClock();
+  await using server = serve({ port: 0, limits: { headTimeoutMs: TICK_MS }, clock }, () => {
     handled++;
     return new Response("handled");
   });
   using client = await Client.connect(server);
   const head = `GET / HTTP/1.1\r\n${HOST}`;
   await client.send(head);
+  await catchUp(server);
+  handled = 0;
+  await clock.advance(2 * TICK_MS);
   assertStringIncludes(await client.until("\r\n\r\n"), " 408 ");
   await client.send(`${"X".repeat(head.length)}: a\r\n\r\n${head}\r\n`);
   await client.closeWrite();
@@ -1017,21 +1039,19 @@ ifAllowed.test("Random mutations of valid requests neither crash the server nor 
 });
 
 ifAllowed.test("Many slow clients hold up no other, and all of them time out", async () => {
-  for (const headTimeoutMs of [600_000, 1_000]) {
-    await using server = serve({ port: 0, limits: { headTimeoutMs } }, () => new Response("ok"));
-    using stack = new DisposableStack();
-    const slow = [];
-    while (slow.length < 300) {
-      slow.push(stack.use(await Client.connect(server)));
-      await slow.at(-1)!.send("GET / HTTP/1.1\r\nX-A: b");
-    }
-    if (headTimeoutMs === 1_000) {
-      for (const client of slow) assertEquals(statuses(await client.rest()), [408]);
-    } else {
-      assertEquals(await (await fetch(server.url)).text(), "ok");
-      assertEquals(server.stats().connections, 301);
-    }
+  const clock = new ManualClock();
+  await using server = serve({ port: 0, clock }, () => new Response("ok"));
+  using stack = new DisposableStack();
+  const slow = [];
+  while (slow.length < 300) {
+    slow.push(stack.use(await Client.connect(server)));
+    await slow.at(-1)!.send("GET / HTTP/1.1\r\nX-A: b");
   }
+  await catchUp(server);
+  await until(() => server.stats().connections === 300);
+
+  await clock.advance(DEFAULT_HTTP1_LIMITS.headTimeoutMs + TICK_MS);
+  for (const client of slow) assertEquals(statuses(await client.rest()), [408]);
 });
 
 Deno.test("The defaults are what the documentation states", () => {
