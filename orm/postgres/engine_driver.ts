@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { allowCombining } from "../execution/shortcuts.ts";
-import type { PoolOptions } from "../wire/connection_pool.ts";
+import { type PoolOptions, STARTS_SERVER } from "../wire/connection_pool.ts";
 import type { ServerSocket } from "../wire/options.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
@@ -76,6 +76,7 @@ export class EngineDriver extends PostgresDriver {
       // Loading the engine and opening its data is work of this process, and may take long.
       connectTimeoutMs: 0,
       silenceTimeoutMs: 0,
+      ...{ [STARTS_SERVER]: true },
       ...options,
       socket: () => this.#connect(() => open(path)),
     });

@@ -141,6 +141,9 @@ export interface PoolStatistics {
 const DUPLICATE_STATEMENT = "42P05";
 /** The default of the option `pipelining`. */
 const PIPELINING = 16;
+/** Marks the options of a pool that starts its server as it connects. No wait times out meanwhile. */
+export const STARTS_SERVER: unique symbol = Symbol();
+
 /** The default of the option `silenceTimeoutMs`. */
 const SILENCE_TIMEOUT_MS = 30_000;
 
@@ -456,15 +459,19 @@ export class ConnectionPool<Connection extends BasicConnection> {
   }
 
   /** All wait equally long, so the first is the first whose time is over. */
-  #armTimer(): void {
+  #armTimer(minDelayMs = 0): void {
     const first = this.#waiting.peekFront();
     if (this.#timer !== undefined || first === undefined || first.deadline === Infinity) return;
-    this.#timer = systemClock.after(first.deadline - systemClock.now(), () => {
+    const delayMs = Math.max(first.deadline - systemClock.now(), minDelayMs);
+    this.#timer = systemClock.after(delayMs, () => {
       this.#timer = undefined;
+      const { acquireTimeoutMs = 30_000 } = this.#options;
+      const isStarting = this.#opening > 0 && STARTS_SERVER in this.#options;
+      if (isStarting) return this.#armTimer(acquireTimeoutMs);
+
       for (let waiter; (waiter = this.#waiting.peekFront()) !== undefined;) {
         if (waiter.deadline > systemClock.now()) break;
         this.#waiting.popFront();
-        const { acquireTimeoutMs = 30_000 } = this.#options;
         waiter.fail(
           new DatabaseError("busy", `No connection was free within ${acquireTimeoutMs} ms`),
         );

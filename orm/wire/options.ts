@@ -359,8 +359,8 @@ function anchored<T extends ConnectionOptions>(options: T): T {
  */
 export function mergeOptions<T extends ConnectionOptions>(base: T, over: T): T {
   const merged = { ...base };
-  for (const [name, value] of Object.entries(over)) {
-    if (value !== undefined) (merged as Record<string, unknown>)[name] = value;
+  for (const name of Reflect.ownKeys({ ...over }) as (keyof T)[]) {
+    if (over[name] !== undefined) merged[name] = over[name];
   }
   if (over.host !== undefined && over.hosts === undefined) delete merged.hosts;
   if (base.settings !== undefined && over.settings !== undefined) {
