@@ -4,6 +4,8 @@ import { concat } from "@std/bytes";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { TICK_MS } from "../http2/ticker.ts";
 import { serve } from "../server/http1.ts";
 import { END, FRAME, FrameReader, writeHeaders, writeVarint } from "./_frames.ts";
 import { QpackDecoder } from "./_qpack_decoder.ts";
@@ -34,6 +36,14 @@ export async function start(handler, { limits, ...options } = {}) {
       await server.close();
     },
   };
+}
+
+/** Advances a server's manual clock until the server has closed all connections. */
+export function advanceUntilClosed(clock, server) {
+  return until("the server closes its connections", async () => {
+    await clock.advance(TICK_MS);
+    return server.stats().connections === 0;
+  });
 }
 
 export function frame(type, payload = []) {

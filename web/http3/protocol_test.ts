@@ -1,9 +1,19 @@
 // @ts-nocheck: tests need no type annotations
 /** The server against a peer that breaks the rules of RFC 9114. */
 import { assertEquals } from "@std/assert";
+import { ManualClock } from "../../_internal/manual_clock.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { FRAME } from "./_frames.ts";
-import { encode, frame, head, headers, quicTest, RawPeer, start } from "./_test_rig.ts";
+import {
+  advanceUntilClosed,
+  encode,
+  frame,
+  head,
+  headers,
+  quicTest,
+  RawPeer,
+  start,
+} from "./_test_rig.ts";
 import { errorCodeOf } from "./http3_error.ts";
 
 const echo = async (request) => new Response(`<${await request.text()}>`);
@@ -129,7 +139,10 @@ quicTest("`http3()` hands an extended CONNECT to `info.upgrade()`", async () => 
 });
 
 quicTest("`http3()` closes an idle connection whose client ignores GOAWAY", async () => {
-  await using rig = await start(echo, { limits: { idleTimeoutMs: 1 } });
+  const clock = new ManualClock();
+  await using rig = await start(echo, { clock, limits: { idleTimeoutMs: 1 } });
   await using peer = await RawPeer.connect(rig.server.port);
+  await until(() => rig.server.stats().connections === 2);
+  await advanceUntilClosed(clock, rig.server);
   assertEquals((await peer.quic.closed).closeCode, 0x100);
 });

@@ -1,13 +1,16 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
+import { ManualClock } from "../../_internal/manual_clock.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Http2Client } from "../http2/client.ts";
 import { http2 } from "../http2/server.ts";
+import { TICK_MS } from "../http2/ticker.ts";
 import { serveTls } from "../http2/tls_server.ts";
 import { ListenError, serve } from "../server/http1.ts";
-import { ca, encode, quicTest, start, tls } from "./_test_rig.ts";
+import { advanceUntilClosed, ca, encode, quicTest, start, tls } from "./_test_rig.ts";
 import { http3, Http3Client, Http3Error } from "./mod.ts";
 
 const trusting = { tls: { caCerts: [ca] } };
@@ -111,6 +114,7 @@ quicTest(
 quicTest(
   "a body shorter than its content-length fails, also beside an endless response",
   async () => {
+    const clock = new ManualClock();
     await using rig = await start(
       ({ url }) =>
         url.endsWith("short")
@@ -118,12 +122,13 @@ quicTest(
             headers: { "content-length": "9" },
           })
           : new Response(feed().body),
-      { limits: { failureGraceMs: 1 } },
+      { clock, limits: { failureGraceMs: 1 } },
     );
     const responses = [await rig.client.fetch("/endless"), await rig.client.fetch("/short")];
-    for (const response of responses) {
-      await assertRejects(() => response.text(), Http3Error);
-    }
+    await Promise.all([
+      ...responses.map((response) => assertRejects(() => response.text(), Http3Error)),
+      advanceUntilClosed(clock, rig.server),
+    ]);
     assertEquals(rig.errors.map(String), [
       "TypeError: Cannot send 3 bytes with a content-length of 9",
     ]);
@@ -199,7 +204,7 @@ quicTest("a stated length above the limit gets 413 before any of the body", asyn
 
 quicTest("a shutdown finishes requests, and the port can be used again at once", async () => {
   const { body, controller } = feed();
-  await using rig = await start(() => new Response(body));
+  await using rig = await start(() => new Response(body), { port: freePort() });
   const response = await rig.client.fetch("/");
   const closing = rig.server.close();
   controller.enqueue(new Uint8Array(3_000_000));
@@ -212,12 +217,15 @@ quicTest("a shutdown finishes requests, and the port can be used again at once",
 
 quicTest("GOAWAY loses and repeats no request", async () => {
   const [seen, ports] = [[], new Set()];
+  const clock = new ManualClock();
+  const requestsPerTick = 8;
   await using rig = await start(async (request, { remoteAddr }) => {
     ports.add(remoteAddr.port);
     seen.push(Number(await request.text()));
+    if (seen.length % requestsPerTick === 0) await clock.advance(TICK_MS);
     await delay(20);
     return hello();
-  }, { limits: { maxAgeMs: 1, streams: 2 } });
+  }, { clock, limits: { maxAgeMs: 1, streams: 2 } });
   let count = 0;
   await Promise.all(Array.from({ length: 4 }, async () => {
     while (ports.size < 3) {
