@@ -204,7 +204,9 @@ quicTest("a stated length above the limit gets 413 before any of the body", asyn
 
 quicTest("a shutdown finishes requests, and the port can be used again at once", async () => {
   const { body, controller } = feed();
-  await using rig = await start(() => new Response(body), { port: freePort() });
+  // On a clock that stands still, the shutdown never runs out of time.
+  const options = { port: freePort(), clock: new ManualClock() };
+  await using rig = await start(() => new Response(body), options);
   const response = await rig.client.fetch("/");
   const closing = rig.server.close();
   controller.enqueue(new Uint8Array(3_000_000));
