@@ -1,12 +1,14 @@
 /** Runs the stack's command line in a process of its own, for tests. */
 
 const CLI = new URL("../cli.ts", import.meta.url).href;
+/** As in the task `groundwork`, Deno reads only the modules that the command imports. */
+const FLAGS = ["-A", "--no-check", "--unstable-lazy-dynamic-imports"];
 
 /** Arguments for Deno; the import map that this test run was given has to be given on. */
 export function commandLine(args: readonly string[], program = CLI): string[] {
   const map = new URL("../../import_map.json", import.meta.url).href;
   const usesNpm = import.meta.resolve("@std/path").startsWith("file:");
-  return ["run", "-A", "--no-check", ...(usesNpm ? [`--import-map=${map}`] : []), program, ...args];
+  return ["run", ...FLAGS, ...(usesNpm ? [`--import-map=${map}`] : []), program, ...args];
 }
 
 /** Runs a command to its end. */
