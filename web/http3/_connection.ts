@@ -22,6 +22,8 @@ export abstract class Connection implements StreamHost, ControlOwner {
   /** Streams whose end must never be sent. The garbage collector would send it. */
   protected readonly held: object[] = [];
   protected readonly budgets: Budgets;
+  readonly #ending = Promise.withResolvers<void>();
+  readonly ended: Promise<void> = this.#ending.promise;
   #idleSinceMs: number;
 
   constructor(quic: Deno.QuicConn, limits: Http3Limits, clock: Clock, isServer: boolean) {
@@ -68,6 +70,7 @@ export abstract class Connection implements StreamHost, ControlOwner {
     this.ticker.delete(this);
     for (const stream of this.streams) stream.fail(error);
     this.streams.clear();
+    this.#ending.resolve();
   }
 
   countIdleFrame(): void {

@@ -45,6 +45,11 @@ export function transportError(cause: unknown): Http3Error {
   return new Http3Error(code, `The peer ended the request: ${code}`, { cause, remote: true });
 }
 
+/** Tells whether a stream has failed with its connection. Only the connection's end says why. */
+export function isConnectionLoss(error: unknown): boolean {
+  return error instanceof Deno.errors.NotConnected;
+}
+
 /** The receiving half of a stream. */
 export class QuicInput {
   /** The bytes that were read. A read may replace it with an equal one. */

@@ -16,7 +16,7 @@ import {
   writeVarint,
 } from "./_frames.ts";
 import type { Section } from "./_qpack_decoder.ts";
-import { QuicInput, QuicOutput, transportError } from "./_quic.ts";
+import { isConnectionLoss, QuicInput, QuicOutput, transportError } from "./_quic.ts";
 import { Http3Error } from "./http3_error.ts";
 import type { Http3Limits } from "./http3_limits.ts";
 
@@ -26,6 +26,8 @@ export interface StreamHost {
   readonly limits: Http3Limits;
   readonly control: Control;
   readonly ticker: Ticker;
+  /** Resolves when the connection has ended, and has failed its streams with the reason. */
+  readonly ended: Promise<void>;
   countIdleFrame(): void;
   countUsefulFrame(): void;
   /** Both halves of a stream are over. */
@@ -135,9 +137,14 @@ export abstract class MessageStream {
 
   /** Reads a head: `undefined` if it is too large, `null` if the stream ends instead. */
   protected async readHead(): Promise<Section | null> {
-    const type = await this.#nextFrame();
-    if (type === FRAME.headers) return await this.#readSection();
-    if (type === FRAME.data) throw unexpectedFrame(type, "before HEADERS");
+    try {
+      const type = await this.#nextFrame();
+      if (type === FRAME.headers) return await this.#readSection();
+      if (type === FRAME.data) throw unexpectedFrame(type, "before HEADERS");
+    } catch (error) {
+      if (isConnectionLoss(error)) await this.host.ended;
+      throw error;
+    }
     this.#endInput();
     return null;
   }
@@ -206,6 +213,7 @@ export abstract class MessageStream {
         this.#waitingSinceMs = this.host.ticker.nowMs;
       } while (this.isDiscarding && this.#isInputOpen);
     } catch (error) {
+      if (isConnectionLoss(error)) await this.host.ended;
       this.failReading(error);
     }
     this.#isPulling = false;
@@ -328,7 +336,8 @@ export abstract class MessageStream {
   }
 
   /** A write failed. A server may stop a request's body and still respond; a client that stops a response has left. */
-  #stopped(cause: unknown): void {
+  async #stopped(cause: unknown): Promise<void> {
+    if (isConnectionLoss(cause) && !this.isLocalDone) await this.host.ended;
     this.#writes--;
     if (this.isLocalDone) return;
     const error = transportError(cause);
