@@ -8,7 +8,15 @@ import {
   MAX_DEPTH,
   tooDeep,
 } from "./codecs/byte_reader.ts";
-import { bytesOf, checkInstance, fromRawJson, jsonOf } from "./codecs/instances.ts";
+import {
+  bytesOf,
+  callOwnToJson,
+  checkInstance,
+  fromRawJson,
+  hasToJson,
+  isMethod,
+  jsonOf,
+} from "./codecs/instances.ts";
 import { encodeValue, magnitudeBytes, type ValueWriter } from "./codecs/value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import {
@@ -251,6 +259,7 @@ function writeObject(w: ValueWriter, value: object, depth: number): void {
   const prototype = Object.getPrototypeOf(value);
   if (prototype === null && isRawJson(value)) return write(w, fromRawJson(value.rawJSON), depth);
   if (prototype !== Object.prototype && prototype !== null && writeSpecial(w, value, depth)) return;
+  if (w.omitsMethods && hasToJson(value)) return write(w, callOwnToJson(value), depth);
   const start = w.length;
   // The count is known at the end: up to 23 members fit the byte that is kept free.
   w.length++;
@@ -260,7 +269,7 @@ function writeObject(w: ValueWriter, value: object, depth: number): void {
   for (let i = 0; i < keys.length; i++) {
     const key = keys[i]!;
     const member = members[key];
-    if (member === undefined) continue;
+    if (member === undefined || (w.omitsMethods && isMethod(key, member))) continue;
     writeText(w, key);
     write(w, member, depth);
     count++;
@@ -309,7 +318,7 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
   } else if (value instanceof Set) {
     if (w.preservesTypes) writeHead(w, 0xc0, SET_TAG);
     write(w, [...value], depth + 1);
-  } else if ("toJSON" in value && typeof value.toJSON === "function") {
+  } else if (hasToJson(value)) {
     write(w, jsonOf(value), depth);
   } else {
     checkInstance(value, "CBOR");

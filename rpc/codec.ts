@@ -234,8 +234,15 @@ export function writeValue(
   value: unknown,
   message: CodecMessage,
 ): void {
-  if (DIRECT in codec) (codec as DirectCodec).write(writer, value);
-  else writer.append(codec.encode(value, message));
+  if (!(DIRECT in codec)) return writer.append(codec.encode(value, message));
+
+  // A function in an argument is a callback, which the method would miss.
+  writer.omitsMethods = message.kind === "response";
+  try {
+    (codec as DirectCodec).write(writer, value);
+  } finally {
+    writer.omitsMethods = false;
+  }
 }
 
 /**

@@ -6,7 +6,7 @@ import { defineMember, isPlainObject, isRawJson, setMember } from "../../_intern
 import { DIRECT } from "./direct.ts";
 import { MAX_DEPTH } from "./byte_reader.ts";
 import { isStream } from "../connection/call_frame.ts";
-import { isOpaque } from "./instances.ts";
+import { createFormData, isFormData, isOpaque } from "./instances.ts";
 import { HANDLE } from "../connection/stub.ts";
 import type { RpcCodec } from "../codec.ts";
 
@@ -56,6 +56,7 @@ class Copier {
     if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value);
     if (HANDLE in value || isStream(value) || isRawJson(value)) return value;
     if (isPlainObject(value)) return this.#copyRecord(value, depth);
+    if (isFormData(value)) return this.#note(value, createFormData(value));
     return this.#copiesInstances ? this.#standIn(value, depth) : originals.get(value) ?? value;
   }
 

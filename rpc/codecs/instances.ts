@@ -1,4 +1,5 @@
 /** Finds the objects that a codec must not write as their own fields. */
+import { isPlainObject } from "../../_internal/records.ts";
 import { CodecError } from "../codec_error.ts";
 import { RpcTarget } from "../rpc_target.ts";
 
@@ -12,8 +13,9 @@ export function isOpaque(value: object): boolean {
 
 /** Whether an instance has methods or getters but no fields: its state is private. */
 function hasOnlyBehavior(value: object): boolean {
-  if (Object.keys(value).length > 0) return false;
-  return Symbol.dispose in value ||
+  const keys = Object.keys(value);
+  if (keys.some((key) => typeof Reflect.get(value, key) !== "function")) return false;
+  return keys.length > 0 || Symbol.dispose in value ||
     Object.getOwnPropertyNames(Object.getPrototypeOf(value)).some((name) => name !== "constructor");
 }
 
@@ -27,8 +29,8 @@ export function checkInstance(value: object, format: string): void {
   if (!isTarget && !isOpaque(value) && !hasOnlyBehavior(value)) return;
   const reason = isTarget
     ? "an RpcTarget must be the whole result of a method"
-    : value instanceof Blob
-    ? "only an HttpRpcClient's arguments can hold files, in arrays and plain objects"
+    : value instanceof Blob || isFormData(value)
+    ? "only an HttpRpcClient's arguments can hold files and forms, in arrays and plain objects"
     : "convert it to plain data first";
   const name = value.constructor?.name || "this class";
   throw new CodecError(
@@ -40,6 +42,18 @@ export function checkInstance(value: object, format: string): void {
 /** The name of a built-in class, such as `URL` or `Temporal.Instant`. */
 export function builtInNameOf(value: object): string | undefined {
   return (value as { [Symbol.toStringTag]?: string })[Symbol.toStringTag];
+}
+
+/** Whether an object is a `FormData`. Reading that global would make Node.js load its HTTP client. */
+export function isFormData(value: object): value is FormData {
+  return builtInNameOf(value) === "FormData";
+}
+
+/** Makes a `FormData` of its entries. */
+export function createFormData(entries: Iterable<[string, string | Blob]>): FormData {
+  const form = new FormData();
+  for (const [name, value] of entries) form.append(name, value);
+  return form;
 }
 
 /** The last built-in class, apart from `Date`, whose instance a codec has written as something else. */
@@ -55,6 +69,22 @@ export function bytesOf(buffer: ArrayBuffer): Uint8Array {
 export function jsonOf(value: object): unknown {
   replaced.className = builtInNameOf(value) ?? replaced.className;
   return (value as { toJSON(): unknown }).toJSON();
+}
+
+/** Whether an object chooses its own data. */
+export function hasToJson(value: object): boolean {
+  return typeof (value as { toJSON?: unknown }).toJSON === "function";
+}
+
+/** Calls a plain object's `toJSON()`. A copy that it returns may have the method too, which is dropped. */
+export function callOwnToJson(value: object): unknown {
+  const json = jsonOf(value);
+  return isPlainObject(json) && hasToJson(json) ? { ...json, toJSON: undefined } : json;
+}
+
+/** Whether a member is a method that holds no data. A `then()` stands for a value that would be lost. */
+export function isMethod(key: string, member: unknown): boolean {
+  return typeof member === "function" && key !== "then";
 }
 
 /**

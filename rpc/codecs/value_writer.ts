@@ -13,6 +13,8 @@ export class ValueWriter extends ByteWriter {
   preservesTypes = false;
   /** Whether MessagePack's 64-bit integer forms stand for `bigint` alone, so that a large `number` must be a float. */
   bigints = true;
+  /** Whether an object's own methods are left out, as in a result. Otherwise they are refused. */
+  omitsMethods = false;
   /** Returns the extension that MessagePack writes in an instance's place, if it has one. */
   extensionOf: ((value: object) => { type: number; data: Uint8Array } | undefined) | undefined;
 

@@ -1,6 +1,7 @@
-/** Takes the files out of a call's arguments, which no codec can write, and puts them back. */
+/** Takes the files and forms out of a call's arguments, which no codec can write, and puts them back. */
 import { defineMember, isPlainObject } from "../../_internal/records.ts";
 import { MAX_DEPTH, tooDeep } from "../codecs/byte_reader.ts";
+import { createFormData, isFormData } from "../codecs/instances.ts";
 import { RpcError } from "../rpc_error.ts";
 
 /** The most files of one call. */
@@ -15,6 +16,11 @@ export interface FileEntry {
   /** Only a `File` has a name and a time. */
   name?: string;
   lastModified?: number;
+  /**
+   * Marks a `FormData`, which has no bytes and comes after its files. The arguments have its entries
+   * in its place, so a server that does not know the mark refuses the call.
+   */
+  isForm?: boolean;
 }
 
 /** Arguments, with their files apart. */
@@ -24,7 +30,7 @@ export interface Separated {
   blobs: Blob[];
 }
 
-/** Replaces each file in arrays and plain objects by `null`. The caller's values stay as they are. */
+/** Replaces each file in arrays and plain objects by `null`, and each form by its entries. The caller's values stay as they are. */
 export function takeFiles(args: unknown[]): Separated {
   const entries: FileEntry[] = [];
   const blobs: Blob[] = [];
@@ -33,6 +39,11 @@ export function takeFiles(args: unknown[]): Separated {
   const without = (value: unknown): unknown => {
     const isList = Array.isArray(value);
     if (!isList && !isPlainObject(value)) {
+      if (typeof value === "object" && value !== null && isFormData(value)) {
+        const fields = without([...value]);
+        entries.push({ path: path.map(String), sizeBytes: 0, type: "", isForm: true });
+        return fields;
+      }
       if (!(value instanceof Blob)) return value;
       const named = value instanceof File && { name: value.name, lastModified: value.lastModified };
       entries.push({ path: path.map(String), sizeBytes: value.size, type: value.type, ...named });
@@ -79,14 +90,20 @@ export function putFiles(
   }
 
   let offset = 0;
-  for (const { path, sizeBytes, type, name, lastModified = 0 } of entries) {
+  for (const { path, sizeBytes, type, name, lastModified = 0, isForm } of entries) {
     if (!Number.isInteger(sizeBytes) || sizeBytes < 0) throw new TypeError("a file has no size");
     const content = [bytes.subarray(offset, offset + sizeBytes)];
     offset += sizeBytes;
 
     const parent = path.slice(0, -1).reduce<unknown>(memberOf, args);
     const key = path.at(-1)!;
-    if (memberOf(parent, key) !== null) throw new TypeError("a file has no place in the arguments");
+    const member = memberOf(parent, key);
+    if (isForm && Array.isArray(member)) {
+      defineMember(parent as object, key, createFormData(member));
+      continue;
+    }
+
+    if (member !== null) throw new TypeError("a file has no place in the arguments");
     const file = name === undefined
       ? new Blob(content, { type })
       : new File(content, name, { type, lastModified });

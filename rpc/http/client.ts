@@ -135,7 +135,7 @@ interface Answer {
 /**
  * Calls the services of an `RpcServer` with one HTTP request for each call. It holds no connection,
  * so it works behind any load balancer, with serverless functions and in browsers. Arguments may
- * hold a `File` or `Blob`. Streams and `RpcTarget`s need a connection, and fail with the code
+ * hold a `File`, `Blob` or `FormData`. Streams and `RpcTarget`s need a connection, and fail with the code
  * `unsupported`.
  *
  * Files may be inside arrays and plain objects, and count towards the limit of a message. Inside a

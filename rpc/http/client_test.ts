@@ -155,6 +155,30 @@ ifAllowed.test("`HttpRpcClient` sends files wherever they stand, and leaves the 
   await assertRejects(() => connected.call("Shop.echo", [file]), Error, "HttpRpcClient");
 });
 
+for (const codec of [messagePackCodec, jsonCodec, cborCodec]) {
+  Deno.test(`\`HttpRpcClient\` sends a \`FormData\` as it was at the call, in ${codec.name}`, async () => {
+    const read = ({ form }: { form: FormData }) =>
+      Promise.all([...form].map(async ([name, value]) => {
+        return typeof value === "string" ? [name, value] : [name, value.name, await value.text()];
+      }));
+    await using server = new RpcServer({ services: { Forms: { read } } });
+    const client = new HttpRpcClient("http://localhost/", {
+      fetch: server.post,
+      codecs: [codec],
+      interceptors: [(_call, next) => Promise.resolve().then(() => next())],
+    });
+    const form = new FormData();
+    form.append("tag", "a\nb");
+    form.append("photo", new File(["abc"], "a.jpg"));
+    form.append("tag", "c");
+
+    const call = client.call("Forms.read", [{ form }]);
+    form.delete("tag");
+    assertEquals(await call, [["tag", "a\nb"], ["photo", "a.jpg", "abc"], ["tag", "c"]]);
+    assertEquals(await client.call("Forms.read", [{ form: new FormData() }]), []);
+  });
+}
+
 ifAllowed.test("A call over the limit is refused, with its files, and so is a long result", async () => {
   await using both = pair({ limits: { messageBytes: 1_000 } }, { maxMessageBytes: 500 });
   await using web = serve({ port: 0 }, both.server.post);

@@ -113,3 +113,46 @@ Deno.test("`encodeMessagePack()` writes large whole numbers as integers, and a c
   await using client = await RpcClient.connect(server);
   assertEquals(await client.call("Values.echo", [[...numbers, 5n]]), [...numbers, 5n]);
 });
+
+for (const codec of [messagePackCodec, cborCodec, jsonCodec]) {
+  Deno.test(`${codec.name} sends a result's data without its own methods`, async () => {
+    class Account {
+      id = 7;
+      save = () => {};
+    }
+    class Counter {
+      #count = 1;
+      read = () => this.#count;
+    }
+    const user = {
+      name: "Ada",
+      hash: "secret",
+      toJSON() {
+        const { hash: _, ...rest } = this;
+        return rest;
+      },
+    };
+    const result = { note: { id: 1, save() {} }, account: new Account(), user };
+    const Values = {
+      echo,
+      get: () => result,
+      *list() {
+        yield result;
+      },
+      counter: () => new Counter(),
+      later: () => ({ value: { then() {} } }),
+    };
+    await using server = new RpcServer({ services: { Values }, log() {} });
+    await using client = await RpcClient.connect(server, { codecs: [codec] });
+    const values = client.service<typeof Values>("Values");
+
+    const data = { note: { id: 1 }, account: { id: 7 }, user: { name: "Ada" } };
+    assertEquals<unknown>(await values.get(), data);
+    assertEquals<unknown>(await Array.fromAsync(values.list()), [data]);
+    await assertRejects(() => values.counter(), Error, "an instance of Counter");
+    if (codec === jsonCodec) return;
+
+    await assertRejects(() => values.later(), Error, "Cannot write a function");
+    await assertRejects(() => values.echo({ onDone() {} }), Error, "Cannot write a function");
+  });
+}

@@ -56,13 +56,7 @@ export const cases: Case[] = [
     reason: "A `Date` arrives as a `Date`, and needs no transformer.",
     result: new Date(0),
   }),
-  returning("Return an object that has a method", () => ({ id: 7, save() {} }), { id: 7 }, {
-    kind: "open",
-    reason:
-      "A function among an object's own properties fails the call with a `CodecError`, after " +
-      "the method has run. Return only the data.",
-    error: /Cannot write a function/,
-  }),
+  returning("Return an object that has a method", () => ({ id: 7, save() {} }), { id: 7 }),
   {
     task: "Call a mutation that returns nothing",
     peer,
@@ -174,12 +168,6 @@ export const cases: Case[] = [
     },
     ours: () => connect({ add: describeForm }).add(createForm()),
     result: "Tea: abc",
-    difference: {
-      kind: "open",
-      reason: "It is refused with a `CodecError`. Send `Object.fromEntries(form)`, and use " +
-        "`form.getAll()` for a name that repeats.",
-      error: /Cannot write an instance of FormData/,
-    },
   },
   {
     task: "Upload a file",
