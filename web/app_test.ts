@@ -623,7 +623,7 @@ Deno.test("`Context.sse()` reads the last id as the text that it was", async () 
   assertEquals(await response.text(), "data: ä-€\n\n");
 });
 
-Deno.test("a colon after a word begins a parameter, unless it is encoded", async () => {
+Deno.test("a colon is text if it is encoded, and within a constraint", async () => {
   const app = new App()
     .get("/jobs%3Apurge", (c) => c.text("purged"))
     .get("/v:n", (c) => c.text(c.param("n")))
@@ -650,4 +650,30 @@ Deno.test("a wildcard is decoded once, and never gives a parent segment", async 
   }
   assertEquals(await textOf("/unread/..%2Fa"), "in");
   assertEquals(await textOf("/inner/a%2Fb/%2f/..%2Fc%252F"), "/a%2Fb/%2f/..%2Fc%252F");
+});
+
+Deno.test("methods that are taken off a context keep to their own request", async () => {
+  const app = new App().get("/:id", async ({ param, query, header, status, set, get, json }) => {
+    set("id", param("id"));
+    header("x-page", query("page"));
+    await Promise.resolve();
+    status(201);
+    return json(get("id"));
+  });
+
+  const responses = await Promise.all([app.request("/a?page=1"), app.request("/b?page=2")]);
+  assertEquals(responses.map(({ status }) => status), [201, 201]);
+  assertEquals(responses.map(({ headers }) => headers.get("x-page")), ["1", "2"]);
+  assertEquals(await Promise.all(responses.map((response) => response.json())), ["a", "b"]);
+});
+
+Deno.test("a method that is replaced on a context changes that request alone", async () => {
+  const app = new App().get("/:word", (c) => {
+    const { text } = c;
+    if (c.path === "/loud") c.text = (body) => text(body.toUpperCase());
+    return c.text(c.param("word"));
+  });
+
+  assertEquals(await (await app.request("/loud")).text(), "LOUD");
+  assertEquals(await (await app.request("/quiet")).text(), "quiet");
 });

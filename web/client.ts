@@ -12,6 +12,7 @@ import type { StandardSchema } from "../_internal/standard_schema.ts";
 import type { Jsonified } from "./response/jsonified.ts";
 import type { JsonResponse } from "./response/types.ts";
 import type { RequestValidators, ValidationProblem } from "./validation/types.ts";
+import { PARAMETER } from "./routing/parameter_syntax.ts";
 import type { PathParams } from "./routing/path_params.ts";
 import { sendFromClient } from "./request/connection_of.ts";
 
@@ -264,8 +265,11 @@ interface AnyRequest {
 }
 
 /** A parameter with the text before it, or the rest at the end. */
-const PLACEHOLDER =
-  /(\/[^/{}:*]*):([\p{L}\p{N}_$-]+)(?:\{(?:[^{}]|\{[^{}]*\})*\})?(\??)|(?:(?<=\/)|(?=\*$))\*(\w*)$/gu;
+const PLACEHOLDER = /* @__PURE__ */ new RegExp(
+  String.raw`(\/?[^/{}:*]*)(?::([^/{:]+)\{(?:[^{}]|\{[^{}]*\})*\}|${PARAMETER.source})(\??)` +
+    String.raw`|(?:(?<=\/)|(?=\*$))\*(\w*)$`,
+  "gu",
+);
 
 /** A segment that a URL resolves, even when it is percent-encoded. */
 const DOT_SEGMENT = /\/\.\.?(?:\/|$)/;
@@ -281,14 +285,19 @@ function fillPattern(pattern: string, params: Readonly<Record<string, unknown>>)
 
   const path = pattern.replace(
     PLACEHOLDER,
-    (_, prefix: string, name: string, optional: string, rest: string | undefined) => {
+    (_, prefix: string, constrained?: string, plain?: string, optional?: string, rest?: string) => {
       if (rest !== undefined) {
         const value = params[rest || "*"];
         if (value === undefined || value === null) throw refusal("the rest is missing");
         if (value !== "") checkNoGap(rest || "*");
         return textOf(rest || "*", value).split("/").map(encodeURIComponent).join("/");
       }
+      const name = constrained ?? plain!;
       const text = textOf(name, params[name] ?? "");
+      // The server cuts a segment at the last separator.
+      if (!prefix.startsWith("/") && (prefix + text).lastIndexOf(prefix) > 0) {
+        throw refusal(`${name} contains the separator "${prefix}"`);
+      }
       if (text !== "") {
         if (optional !== "") checkNoGap(name);
         return prefix + encodeURIComponent(text);

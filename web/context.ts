@@ -216,7 +216,8 @@ const NO_BINDINGS: Bindings = new Proxy(Object.freeze({}), {
 
 /**
  * One request on its way through an {@linkcode App}: the request, its path parameters, the
- * variables set by middleware, and helpers that build responses.
+ * variables set by middleware, and helpers that build responses. Its methods are bound, so a handler
+ * may destructure it.
  *
  * @example Usage
  * ```ts
@@ -437,7 +438,7 @@ export class Context<
 
   /** Sets the status for the helpers that are given none, such as `c.json(value)`. */
   status(status: number): void {
-    bound(this).#status = status;
+    this.#status = status;
   }
 
   /** Whether there is a response to read. */
@@ -615,7 +616,7 @@ export class Context<
    * ```
    */
   get<Name extends keyof Variables>(name: Name): Variables[Name] {
-    return bound(this).#variables?.[name] as Variables[Name];
+    return this.#variables?.[name] as Variables[Name];
   }
 
   /** Replaces a variable of a built-in middleware, in an application that admits any variable. */
@@ -642,7 +643,7 @@ export class Context<
   set<Name extends keyof Variables>(name: Name, value: Variables[Name]): void;
   set<Name extends keyof Variables>(name: Name, value: Variables[Name]): void {
     // No prototype: a variable named "constructor" is unset until it is set.
-    const variables = bound(this).#variables ??= Object.create(null) as Partial<Variables>;
+    const variables = this.#variables ??= Object.create(null) as Partial<Variables>;
     variables[name] = value;
   }
 
@@ -680,7 +681,7 @@ export class Context<
     mode: HeaderMode | { append?: boolean } = "set",
   ): void {
     if (typeof mode === "object") mode = mode.append ? "append" : "set";
-    bound(this).#response.setHeader(name, value, mode);
+    this.#response.setHeader(name, value, mode);
   }
 
   /**
@@ -711,7 +712,7 @@ export class Context<
     headers?: ResponseHeaders,
   ): Response {
     if (body instanceof ReadableStream) body = bindUnlessNative(body);
-    return bound(this).#answer(body as BodyInit | null, status, undefined, headers);
+    return this.#answer(body as BodyInit | null, status, undefined, headers);
   }
 
   /**
@@ -720,7 +721,7 @@ export class Context<
    * @internal
    */
   newResponse(body: BodyInit | null, status?: StatusOrInit, headers?: ResponseHeaders): Response {
-    return bound(this).body(body, status, headers);
+    return this.body(body, status, headers);
   }
 
   /**
@@ -766,13 +767,11 @@ export class Context<
     status?: StatusOrInit,
     headers?: ResponseHeaders,
   ): PlainResponse {
-    // This much needs no context, so it also works for `({ text }) => text("…")`.
-    status ??= this === undefined ? 200 : this.#status;
+    status ??= this.#status;
     if (status === 200 && headers === undefined && HAS_IMPLICIT_TYPE) {
-      const standIn = this === undefined ? undefined : this.#standIn(text, status, TEXT);
-      return standIn ?? new Response(text);
+      return this.#standIn(text, status, TEXT) ?? new Response(text);
     }
-    return bound(this).#answer(text, status, TEXT, headers);
+    return this.#answer(text, status, TEXT, headers);
   }
 
   /**
@@ -812,11 +811,10 @@ export class Context<
     status?: StatusOrInit,
     headers?: ResponseHeaders,
   ): PlainResponse | Promise<PlainResponse> {
-    const context = bound(this);
     const html = typeof page === "string" ? page : renderPage(page);
     return html instanceof Promise
-      ? html.then((text) => context.#answer(text, status, HTML, headers))
-      : context.#answer(html, status, HTML, headers);
+      ? html.then((text) => this.#answer(text, status, HTML, headers))
+      : this.#answer(html, status, HTML, headers);
   }
 
   /**
@@ -852,7 +850,7 @@ export class Context<
     status?: StatusOrInit,
     headers?: ResponseHeaders,
   ): JsonResponse<Value> {
-    const { declaredJson } = bound(this);
+    const { declaredJson } = this;
     const declared = declaredJson?.write(value, status ?? this.#status);
     const text = declared ?? jsonText(value);
     if (text === undefined) throw new TypeError("Cannot answer with JSON: the value has none");
@@ -867,7 +865,7 @@ export class Context<
 
   /** The application's "not found" response; see {@linkcode App.notFound}. */
   async notFound(): Promise<PlainResponse> {
-    return await bound(this).#host.notFoundResponse?.(this) ?? this.text("Not Found", 404);
+    return await this.#host.notFoundResponse?.(this) ?? this.text("Not Found", 404);
   }
 
   /**
@@ -892,7 +890,7 @@ export class Context<
     if (![301, 302, 303, 307, 308].includes(status)) {
       throw new RangeError(`Cannot redirect with status ${status}`);
     }
-    return bound(this).#answer(null, status, undefined, {
+    return this.#answer(null, status, undefined, {
       location: encodeLocation(String(location)),
     });
   }
@@ -1188,12 +1186,20 @@ export class Context<
   }
 }
 
-/** Returns the context that a method was called on. Unlike Hono's, the methods cannot be taken off it. */
-function bound<Self>(context: Self): Self {
-  if (context !== undefined) return context;
-  throw new TypeError(
-    "Cannot call a method that was taken off its context: write (c) => c.json(…), not ({ json }) => json(…)",
-  );
+// Methods are bound when they are read, so `({ json }) => json(…)` works. Fields with arrow
+// functions would cost each request a closure for every method.
+const { prototype } = Context;
+for (const name of Object.getOwnPropertyNames(prototype)) {
+  const method = Object.getOwnPropertyDescriptor(prototype, name)!.value;
+  if (!method || method === Context) continue;
+  Object.defineProperty(prototype, name, {
+    get() {
+      return method.bind(this);
+    },
+    set(value) {
+      Object.defineProperty(this, name, { value, writable: true, configurable: true });
+    },
+  });
 }
 
 /** Bun adds the implicit type only when it sends the response, too late for middleware such as `compress()`. */

@@ -78,6 +78,8 @@ export class RouteGroup<
   readonly #parent: RouteGroup<string, Variables> | undefined;
   readonly #prefix: string;
   readonly #layers: Layer[] = [];
+  /** The pattern for a route that is given none. Calls whose types do not record one clear it. */
+  #chainedPattern: string | undefined = "/";
 
   /**
    * Registers a route for `GET`, and `HEAD` unless that has its own.
@@ -137,8 +139,13 @@ export class RouteGroup<
     const method = <Name extends string>(
       name: Name,
     ): RouteMethod<Prefix, Variables, this, Name> => {
-      const add = (pattern: string, ...handlers: Registered[]) =>
-        this.#add(name, pattern, handlers);
+      const add = (...given: unknown[]) => {
+        const isChained = typeof [given[0]].flat()[0] === "function";
+        const pattern = (isChained ? this.#chainedPattern : given.shift()) as string;
+        this.#add(name, pattern, given as Registered[]);
+        this.#chainedPattern = pattern;
+        return this;
+      };
       return add as RouteMethod<Prefix, Variables, this, Name>;
     };
     this.get = method("GET");
@@ -271,6 +278,7 @@ export class RouteGroup<
       throw new TypeError("Cannot use a middleware that is not a function");
     }
     checkNotJoined(this.#table, "add a middleware");
+    this.#chainedPattern = undefined;
 
     if (typeof first === "string") this.#useAt("path", "*", first, middleware);
     else {
@@ -499,9 +507,10 @@ export class RouteGroup<
   #add(method: string, pattern: string, handlers: readonly Registered[]): this {
     if (typeof pattern !== "string") {
       throw new TypeError(
-        `Cannot add a route for ${method}: its pattern must be text; give each route its own, as in ("/path", handler)`,
+        `Cannot add a route for ${method}: its pattern must be text; write ("/path", handler)`,
       );
     }
+    this.#chainedPattern = undefined;
     const full = join(this.#prefix, pattern);
     const handler = handlers.at(-1) as RouteHandler;
     if (typeof handler !== "function") {

@@ -115,3 +115,26 @@ Deno.test("one middleware in several parts on one prefix runs once", async () =>
     }
   }
 });
+
+Deno.test("a route without a pattern takes that of the route before it", async () => {
+  const app = new App();
+  app.group("/notes")
+    .get((c) => c.text("list"))
+    .get("/:id", (c) => c.text("read"))
+    .put((_c, next) => next(), (c) => c.text(`saved ${c.param("id")}`))
+    .delete([(_c, next) => next()], (c) => c.text("deleted"));
+
+  assertEquals(
+    app.routes.map(({ method, pattern }) => `${method} ${pattern}`),
+    ["GET /notes", "GET /notes/:id", "PUT /notes/:id", "DELETE /notes/:id"],
+  );
+  assertEquals(await (await app.request("/notes/7", { method: "PUT" })).text(), "saved 7");
+});
+
+Deno.test("a route needs its pattern after `use()` and `on()`", () => {
+  const respond = () => new Response();
+  const start = () => new App().get("/a", respond);
+  for (const app of [start().use("/b", (_c, next) => next()), start().on("PUT", "/b", respond)]) {
+    assertThrows(() => app.post(respond), TypeError, '("/path", handler)');
+  }
+});

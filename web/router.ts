@@ -18,7 +18,11 @@ export type { Params, Route, RouteMatch } from "./routing/route_tree.ts";
  * and `text*` under the name `"*"`) that takes the rest of the path, which may be empty. `/a/*` also
  * matches `/a` if nothing else does.
  *
- * At each segment a literal is tried first, then a parameter behind text (the longest text first),
+ * Text may also follow a parameter or separate several: `:id.json`, `:from-:to`. Such a segment is cut
+ * from the right. A colon after two or more letters or digits is text, as in `jobs:purge`, unless its
+ * name has a constraint.
+ *
+ * At each segment a literal is tried first, then a parameter beside text (the longest text first),
  * a constrained parameter (in order of registration), a parameter, a constrained parameter over
  * several segments (as many as possible), and a wildcard. If a branch does not match, the next one
  * is tried. Two patterns that match the same paths under the same method are refused.

@@ -215,3 +215,36 @@ export function anAppIsAWorker(): void {
   const app = new App().get("/", (c) => c.text((c.env as Env).NAME));
   app satisfies { fetch(request: Request, env: Env, context: { waitUntil(): void }): unknown };
 }
+
+export function segmentsHaveTextAndParameters(): void {
+  const paramsOf = <Pattern extends string>(_pattern: Pattern) =>
+    typeOf({} as keyof web.PathParams<Pattern>);
+  paramsOf("/:a/jobs:purge").is<"a">();
+  paramsOf("/jobs/:id:cancel").is<"id">();
+  paramsOf("/v:major.:minor/@:user.json").is<"major" | "minor" | "user">();
+  paramsOf("/:from-:to/:user-id").is<"from" | "to" | "user-id">();
+  paramsOf("/page:n{[0-9]+}/urn%3A:id").is<"n" | "id">();
+  paramsOf("/:time{\\d{2}:\\d{2}}/:tab{[a-z]+}?").is<"time" | "tab">();
+  typeOf({} as web.PathParams<"/:a{x}?/:b?">).is<{ a?: string; b?: string }>();
+}
+
+export async function aChainedRouteHasTheLastPattern(): Promise<void> {
+  const app = new App()
+    .get("/notes/:id", (c) => c.json(1))
+    .get("/users/:name", (c) => c.json(1))
+    .put((c) => c.json(c.param("name")))
+    .head("/notes/:id", (c) => c.json(1))
+    .patch((_c, next) => next(), (c) => c.json([c.param("id")]))
+    .post(validate({ json: z.object({ size: z.number() }) }, (c, { json }) => c.json(json.size)))
+    // @ts-expect-error The pattern has no such parameter.
+    .delete((c) => c.json(c.param("name")));
+
+  const api = client<typeof app>("/");
+  const params = { id: "7" };
+  typeOf(await (await api.put("/users/:name", { params: { name: "a" } })).json()).is<string>();
+  typeOf(await (await api.patch("/notes/:id", { params })).json()).is<string[]>();
+  const posted = await api.post("/notes/:id", { params, json: { size: 1 } });
+  if (posted.ok) typeOf(await posted.json()).is<number>();
+  // @ts-expect-error The route for PUT has another pattern.
+  await api.put("/notes/:id", { params });
+}

@@ -1,5 +1,6 @@
 /** Compares the pattern of a middleware with that of a route. */
 import { parsePattern, type PatternSegment } from "../routing/pattern.ts";
+import { haveSameEndings, splitValues } from "../routing/route_tree.ts";
 
 /** How many of a route's paths a pattern matches. */
 export type Coverage = "all" | "some" | "none";
@@ -12,6 +13,7 @@ function admits(segment: PatternSegment, text: string): boolean {
   if (segment.kind === "wildcard") return true;
 
   const value = text.slice(segment.prefix.length);
+  if (segment.endings) return splitValues(value, segment.endings) !== undefined;
   return value !== "" && new RegExp(`^(?:${segment.constraint ?? "[^]+"})$`).test(value);
 }
 
@@ -24,8 +26,9 @@ function compareSegments(given: PatternSegment, route: PatternSegment): Coverage
   if (given.kind === "wildcard") return "all";
   if (route.kind === "wildcard") return "some";
 
-  const isSame = given.prefix === route.prefix && given.constraint === route.constraint;
-  return given.constraint === undefined || isSame ? "all" : "some";
+  const isSame = given.prefix === route.prefix && given.constraint === route.constraint &&
+    haveSameEndings(given, route);
+  return (given.constraint ?? given.endings) === undefined || isSame ? "all" : "some";
 }
 
 /** The patterns of middleware ignore a trailing slash. */

@@ -2,7 +2,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions } from "../../_internal/options.ts";
-import { parsePattern, type PatternSegment } from "../routing/pattern.ts";
+import { listNames, parsePattern, type PatternSegment } from "../routing/pattern.ts";
 import { type RouteTable, tables } from "../routing/route_table.ts";
 import type { Middleware } from "../context.ts";
 import type { RouteDescription } from "../validation/types.ts";
@@ -53,7 +53,11 @@ const METHODS = /^(?:GET|PUT|POST|DELETE|OPTIONS|HEAD|PATCH|TRACE)$/;
 
 function templateOf(segment: PatternSegment): string {
   if (segment.kind === "static") return encodeURI(segment.text);
-  return `${segment.kind === "param" ? encodeURI(segment.prefix) : ""}{${segment.name}}`;
+  if (segment.kind === "wildcard") return `{${segment.name}}`;
+
+  const { prefix, endings = [""] } = segment;
+  const parts = listNames(segment).map((name, index) => `{${name}}${encodeURI(endings[index]!)}`);
+  return encodeURI(prefix) + parts.join("");
 }
 
 /** The routes that have one path in the document. */
@@ -74,7 +78,7 @@ function pathItemsOf({ router }: RouteTable, schemes: SecuritySchemes): Iterable
       if (operationIds.has(description.operationId)) delete description.operationId;
       operationIds.add(description.operationId);
 
-      const shape = form.map((segment) => templateOf(segment).replace(/\{.*/s, "{}")).join("/");
+      const shape = form.map((segment) => templateOf(segment).replace(/\{.*?\}/g, "{}")).join("/");
       const item = getOrInsert(items, shape, () => ({ form, routesByMethod: new Map() }));
       const guards = new Guards(method, form, value.middleware, schemes);
       getOrInsert(item.routesByMethod, method, () => []).push({

@@ -1,5 +1,5 @@
 /** The Operation Object for the routes of one method and path. */
-import type { PatternSegment } from "../routing/pattern.ts";
+import { listNames, type PatternSegment } from "../routing/pattern.ts";
 import type { RouteDescription, Validator } from "../validation/types.ts";
 import { mayBeOptional } from "../validation/optional_body.ts";
 import { statusText } from "../response/status_text.ts";
@@ -56,12 +56,13 @@ function parametersOf(
   const parameters: Json[] = [];
   const declared = propertiesOf(params).properties;
   for (const [index, segment] of form.entries()) {
-    const named = names[index]!;
-    if (segment.kind === "static" || named.kind === "static") continue;
+    const shown = listNames(names[index]!);
     const constraint = segment.kind === "param" ? segment.constraint : undefined;
     const plain = { ...STRING, ...constraint !== undefined && { pattern: `^(?:${constraint})$` } };
-    const schema = Object.hasOwn(declared, segment.name) ? declared[segment.name] : plain;
-    parameters.push({ name: named.name, in: "path", required: true, schema });
+    for (const [position, name] of listNames(segment).entries()) {
+      const schema = Object.hasOwn(declared, name) ? declared[name] : plain;
+      parameters.push({ name: shown[position], in: "path", required: true, schema });
+    }
   }
 
   for (const [place, validator] of Object.entries({ query, header: headers })) {

@@ -10,6 +10,7 @@ import {
   MAX_SPAN_LENGTH,
   MAX_SPAN_SEGMENTS,
   type RouteMatch,
+  splitValues,
   type TreeNode,
 } from "./route_tree.ts";
 
@@ -77,19 +78,23 @@ function walkParams<T>(
 ): Leaf<T> | undefined {
   const segment = segments[depth]!;
   const captured = values.length;
-  values.push(segment);
   for (const child of node.constrained) {
     if (!fitsChild(child, segment)) continue;
-    values[captured] = segment.slice(child.prefix.length);
+    const value = segment.slice(child.prefix.length);
+    const own = child.endings ? splitValues(value, child.endings) : [value];
+    if (own === undefined) continue;
+
+    values.push(...own);
     const leaf = walk(child.node, segments, depth + 1, values);
     if (leaf !== undefined) return leaf;
+    values.length = captured;
   }
   if (node.param !== undefined) {
-    values[captured] = segment;
+    values.push(segment);
     const leaf = walk(node.param, segments, depth + 1, values);
     if (leaf !== undefined) return leaf;
+    values.pop();
   }
-  values.pop();
   return undefined;
 }
 

@@ -9,7 +9,7 @@
  * and expressions are passed in by reference.
  *
  * A path with a percent sign where it could matter goes to the tree walk, which decodes. So does one
- * that gets as far as a parameter that spans segments, or a wildcard behind text.
+ * that gets as far as a parameter that spans segments or has text after it, or a wildcard behind text.
  */
 import { canGenerateCode, compileFunction } from "../../_internal/generated_code.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
@@ -289,6 +289,9 @@ class CodeGenerator<T> {
   }
 
   #params(node: TreeNode<T>, place: Place): string {
+    const handOver = `if(${this.#verify(place)})return walk(m,p);`;
+    if (node.constrained.some(({ endings }) => endings)) return handOver;
+
     let code = "";
     const start = at(end(place));
     if (node.param !== undefined || node.constrained.length > 0) {
@@ -320,7 +323,7 @@ class CodeGenerator<T> {
       code += `if(${this.#verify(place)}){${this.#scan(node, place, start, to)}` +
         `if(${to}>${start}){${inner}}}`;
     }
-    if (needsWalk(node)) return `${code}if(${this.#verify(place)})return walk(m,p);`;
+    if (needsWalk(node)) return code + handOver;
     if (node.wildcard !== undefined) {
       const result = this.#result(node.wildcard, [...place.captures, { start, end: "n" }]);
       code += `if(${this.#verify(place)}){` +

@@ -1,32 +1,71 @@
 /**
- * A pattern without the expressions in braces, as far as the type level needs it.
+ * A pattern in which only the closing brace is left of each expression.
  *
  * @category Routing
  */
 export type WithoutConstraints<Pattern extends string> = Pattern extends
-  `${infer Before}{${string}}${infer After}` ? WithoutConstraints<`${Before}${After}`>
+  `${infer Before}{${string}}${infer After}` ? WithoutConstraints<`${Before}}${After}`>
   : Pattern;
 
 /**
- * The parameter of a name: `id`, `id?` or, after a constraint with nested braces, `id}`.
+ * The parameter of a name: `id`, `id?` or, after a constraint, `id}`.
  *
  * @category Routing
  */
 export type NamedParam<Name extends string> = Name extends `${infer Optional}?` ? {
-    [Key in Optional]?: string;
+    [Key in keyof NamedParam<Optional>]?: string;
   }
   : Name extends `${infer Head}}${string}` ? NamedParam<Head>
   : { [Key in Name]: string };
+
+/**
+ * The characters that end a parameter's name.
+ *
+ * @internal
+ */
+type Punctuation = "." | "," | ";" | "@" | "~" | "=" | "!" | "&" | "'" | "%" | " ";
+
+/**
+ * The name at the start of a text.
+ *
+ * @internal
+ */
+type LeadingName<Text extends string, Name extends string = ""> = Text extends
+  `${Punctuation | ":" | "-:" | "--:"}${string}` ? Name
+  : Text extends `${infer Char}${infer Rest}` ? LeadingName<Rest, `${Name}${Char}`>
+  : Name;
+
+/**
+ * Whether a text ends with a word of two or more characters, after which a colon is text.
+ *
+ * @internal
+ */
+type EndsWithWord<Text extends string> = Text extends `${infer First}${infer Second}${infer Rest}`
+  ? Rest extends ""
+    ? [Extract<First | Second, Punctuation | "-" | "_" | "$" | "+" | "(">] extends [never] ? true
+    : false
+  : EndsWithWord<First extends "%" ? Rest : `${Second}${Rest}`>
+  : false;
+
+/**
+ * The parameters in the rest of a segment, after the text `Before`.
+ *
+ * @internal
+ */
+type InnerParams<Text extends string, Before extends string = ""> = Text extends
+  `${infer Head}:${infer Rest}` ?
+    & (EndsWithWord<`${Before}${Head}`> extends true ? unknown : NamedParam<LeadingName<Rest>>)
+    & InnerParams<Rest, `${Before}${Head}:`>
+  : unknown;
 
 /**
  * The parameters of one segment.
  *
  * @category Routing
  */
-export type SegmentParams<Segment extends string> = Segment extends `:${infer Name}`
-  ? NamedParam<Name>
+export type SegmentParams<Segment extends string> = Segment extends `${string}:${infer Name}`
+  ? Name extends `${string}}${string}` ? NamedParam<Name> : InnerParams<Segment>
   : Segment extends `*${infer Name}` ? { [Key in Name extends "" ? "*" : Name]: string }
-  : Segment extends `${string}:${infer Name}` ? NamedParam<Name>
   : Segment extends `${string}*` ? { "*": string }
   : unknown;
 

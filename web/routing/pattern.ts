@@ -3,17 +3,18 @@
  *
  * ```txt
  * pattern  = *( "/" segment ) [ "/" [ wildcard ] ]
- * segment  = literal | [ literal ] ":" name [ "{" expression "}" ] [ "?" ] | "*"
+ * segment  = literal | [ literal ] ":" name [ "{" expression "}" ] [ "?" ] | shared | "*"
+ * shared   = [ literal ] ":" name *( literal ":" name ) [ literal ]
  * wildcard = "*" [ name ] | literal "*"
- * name     = ( letter | "_" ) *( letter | digit | "_" )
+ * name     = 1*( letter | digit | "_" | "$" | "-" )
  * ```
  *
  * A literal is percent-decoded once, as paths are, so `/caf%C3%A9` and `/café` are one pattern and
- * `/%3Aid` is a literal colon. A parameter may stand behind literal text, as in `/@:user`. A
- * parameter that is a whole segment may also have `-`, `$`, digits and letters of any script anywhere in
- * its name. A `*` before the last segment is a parameter without a name.
+ * `/%3Aid` is a literal colon. `parameter_syntax.ts` says which colons begin a parameter. A `*`
+ * before the last segment is a parameter without a name.
  */
 import { messageOf } from "../../_internal/message_of.ts";
+import { PARAMETER } from "./parameter_syntax.ts";
 
 /** Longest pattern in UTF-16 units. */
 export const MAX_PATTERN_LENGTH = 2048;
@@ -32,8 +33,23 @@ export type PatternSegment =
     readonly constraint: string | undefined;
     /** The literal text before the value. */
     readonly prefix: string;
+    /** All parameters of a segment that goes on after its first. It has no constraint. */
+    readonly names?: readonly string[];
+    /** The literal text after each of `names`. Only the last may be empty. */
+    readonly endings?: readonly string[];
   }
-  | { readonly kind: "wildcard"; readonly name: string; readonly prefix: string };
+  | {
+    readonly kind: "wildcard";
+    readonly name: string;
+    readonly prefix: string;
+    readonly names?: undefined;
+    readonly endings?: undefined;
+  };
+
+interface ParsedSegment {
+  readonly segment: PatternSegment;
+  readonly optional: boolean;
+}
 
 /** A parsed pattern with its optional segments expanded. */
 export interface ParsedPattern {
@@ -97,8 +113,12 @@ function splitPattern(pattern: string): string[] {
   for (let index = 1; index < pattern.length; index++) {
     const char = pattern[index];
     if (depth > 0 && char === "\\") index++;
-    else if (char === "{") depth++;
-    else if (char === "}" && depth > 0) depth--;
+    else if (char === "{") {
+      const before = pattern.slice(start, index);
+      if (depth++ === 0 && before.includes("{")) {
+        throw invalid(pattern, `"${before}" goes on after its parameter`);
+      }
+    } else if (char === "}" && depth > 0) depth--;
     else if (char === "/" && depth === 0) {
       segments.push(pattern.slice(start, index));
       start = index + 1;
@@ -109,35 +129,37 @@ function splitPattern(pattern: string): string[] {
   return segments;
 }
 
-function parseParam(pattern: string, segment: string): {
-  segment: PatternSegment;
-  optional: boolean;
-} {
-  const colon = segment.indexOf(":");
-  const prefix = decodeLiteral(pattern, segment.slice(0, colon));
-  let rest = segment.slice(colon + 1);
-  const optional = rest.endsWith("?");
-  if (optional) rest = rest.slice(0, -1);
-  let constraint: string | undefined;
-  const brace = rest.indexOf("{");
-  if (brace >= 0) {
-    if (!rest.endsWith("}")) throw invalid(pattern, `"${segment}" goes on after its constraint`);
-    constraint = rest.slice(brace + 1, -1);
-    rest = rest.slice(0, brace);
-    if (constraint === "") throw invalid(pattern, `"${segment}" has an empty constraint`);
-    try {
-      compileConstraint(constraint);
-    } catch (error) {
-      throw invalid(pattern, messageOf(error));
-    }
+/** Parses a segment, if it has a parameter. */
+function parseParam(pattern: string, text: string): ParsedSegment | undefined {
+  const optional = text.endsWith("?");
+  const { head = optional ? text.slice(0, -1) : text, constraint } =
+    /^(?<head>[^{]*)\{(?<constraint>.*)\}\??$/s.exec(text)?.groups ?? {};
+  const [before, ...parts] = head.split(constraint === undefined ? PARAMETER : /:(.*)/);
+  if (parts.length === 0) return undefined;
+
+  const names = parts.filter((_, index) => index % 2 === 0);
+  const endings = parts.filter((_, index) => index % 2 === 1);
+  for (const name of names) checkName(pattern, name, PARAM_NAME);
+  if (constraint === "") throw invalid(pattern, `"${text}" has an empty constraint`);
+  try {
+    if (constraint !== undefined) compileConstraint(constraint);
+  } catch (error) {
+    throw invalid(pattern, messageOf(error));
   }
-  checkName(pattern, rest, PARAM_NAME);
-  return { segment: { kind: "param", name: rest, constraint, prefix }, optional };
+
+  const prefix = decodeLiteral(pattern, before!);
+  const segment = { kind: "param", name: names[0]!, constraint, prefix } as const;
+  if (endings[0] === "") return { segment, optional };
+
+  // As text, the modifiers of other routers, such as `:path*` and `:id(\d+)`, would never match.
+  if (/[{?*+(]/.test(text)) throw invalid(pattern, `"${text}" goes on after its parameter`);
+  const decoded = endings.map((ending) => parseLiteral(pattern, ending));
+  return { segment: { ...segment, names, endings: decoded }, optional };
 }
 
-/** Whether a segment is a parameter behind text, not text with a colon in it, such as `12:30`. */
-function isPrefixed(segment: string): boolean {
-  return /^[^:{}]+:[A-Za-z_][A-Za-z0-9_]*(?:\{.*\})?\??$/s.test(segment);
+/** Lists the names of a segment's parameters. */
+export function listNames(segment: PatternSegment): readonly string[] {
+  return segment.kind === "static" ? [] : segment.names ?? [segment.name];
 }
 
 function checkName(pattern: string, name: string, grammar: RegExp): void {
@@ -158,6 +180,15 @@ function parseStar(pattern: string, text: string, isLast: boolean): PatternSegme
   checkName(pattern, name, NAME);
   if (isLast) return { kind: "wildcard", name, prefix: "" };
   throw invalid(pattern, `"${text}" must be last; for several segments here, write :${name}{.+}`);
+}
+
+/** Parses a segment without a colon that begins a parameter. */
+function parsePlain(pattern: string, text: string, isLast: boolean): PatternSegment {
+  if (text.startsWith("*")) return parseStar(pattern, text, isLast);
+  if (isLast && text.endsWith("*")) {
+    return { kind: "wildcard", name: "*", prefix: parseLiteral(pattern, text.slice(0, -1)) };
+  }
+  return { kind: "static", text: parseLiteral(pattern, text) };
 }
 
 /**
@@ -211,26 +242,16 @@ export function parsePattern(pattern: string): ParsedPattern {
   if (texts.length > MAX_PATTERN_SEGMENTS) {
     throw invalid(pattern, `it has more than ${MAX_PATTERN_SEGMENTS} segments`);
   }
-  const segments: { segment: PatternSegment; optional: boolean }[] = [];
+  const segments: ParsedSegment[] = [];
   const names = new Set<string>();
   for (const [index, text] of texts.entries()) {
     const isLast = index === texts.length - 1;
     if (text === "" && !isLast) throw invalid(pattern, "it has an empty segment");
-    let parsed: { segment: PatternSegment; optional: boolean };
-    if (text.startsWith(":") || isPrefixed(text)) parsed = parseParam(pattern, text);
-    else if (text.startsWith("*")) {
-      parsed = { segment: parseStar(pattern, text, isLast), optional: false };
-    } else if (isLast && text.endsWith("*")) {
-      const prefix = parseLiteral(pattern, text.slice(0, -1));
-      parsed = { segment: { kind: "wildcard", name: "*", prefix }, optional: false };
-    } else {
-      parsed = { segment: { kind: "static", text: parseLiteral(pattern, text) }, optional: false };
-    }
-    if (parsed.segment.kind !== "static" && parsed.segment.name !== "") {
-      if (names.has(parsed.segment.name)) {
-        throw invalid(pattern, `it names "${parsed.segment.name}" twice; rename one`);
-      }
-      names.add(parsed.segment.name);
+    const parsed = parseParam(pattern, text) ??
+      { segment: parsePlain(pattern, text, isLast), optional: false };
+    for (const name of listNames(parsed.segment)) {
+      if (names.has(name)) throw invalid(pattern, `it names "${name}" twice; rename one`);
+      if (name !== "") names.add(name);
     }
     segments.push(parsed);
   }
@@ -243,7 +264,7 @@ export function parsePattern(pattern: string): ParsedPattern {
  */
 function expandOptional(
   pattern: string,
-  segments: readonly { segment: PatternSegment; optional: boolean }[],
+  segments: readonly ParsedSegment[],
 ): PatternSegment[][] {
   if (segments.filter((entry) => entry.optional).length > MAX_OPTIONAL_SEGMENTS) {
     throw invalid(pattern, `it has more than ${MAX_OPTIONAL_SEGMENTS} optional segments`);
@@ -276,6 +297,7 @@ export function shapeOf(form: readonly PatternSegment[]): string {
     if (segment.kind === "static") return encodeURIComponent(segment.text);
     const prefix = encodeURIComponent(segment.prefix);
     if (segment.kind === "wildcard") return `${prefix}{*}`;
+    if (segment.endings) return [prefix, ...segment.endings.map(encodeURIComponent)].join(":");
     return `${prefix}:${segment.constraint === undefined ? "" : `{${segment.constraint}}`}`;
   }).join("/");
 }

@@ -1,4 +1,10 @@
-import { parsePattern, type PatternSegment, RoutePatternError, shapeOf } from "./pattern.ts";
+import {
+  listNames,
+  parsePattern,
+  type PatternSegment,
+  RoutePatternError,
+  shapeOf,
+} from "./pattern.ts";
 import {
   addByPrefix,
   createNode,
@@ -173,7 +179,7 @@ function insertLeaf<T>(
 ): void {
   const node = insertForm(root, form);
   const last = form.at(-1)!;
-  const names = form.flatMap((segment) => segment.kind === "static" ? [] : [segment.name]);
+  const names = form.flatMap(listNames);
   const origin = derivedFrom?.at(-1);
   const leaf: Leaf<T> = {
     route,

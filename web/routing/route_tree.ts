@@ -71,11 +71,13 @@ export interface Leaf<T> {
 }
 
 /**
- * A parameter behind literal text or with a constraint. The longest text comes first, then the order
- * of registration.
+ * A parameter beside literal text or with a constraint. The longest prefix comes first, then the
+ * longest endings, then the order of registration.
  */
 export interface ConstrainedChild<T> {
   readonly prefix: string;
+  /** The text after each parameter, if the segment goes on after its first. */
+  readonly endings: readonly string[] | undefined;
   readonly source: string | undefined;
   /** The constraint on the value; `undefined` accepts any non-empty one. */
   readonly expression: RegExp | undefined;
@@ -127,12 +129,14 @@ function childOf<T>(
     if (!child) node.statics.set(segment.text, child = createNode());
     return child;
   }
-  const { constraint: source, prefix } = segment;
-  if (source === undefined && prefix === "") return node.param ??= createNode();
-  let child = node.constrained.find((entry) => entry.source === source && entry.prefix === prefix);
+  const { constraint: source, prefix, endings } = segment;
+  if (source === undefined && prefix === "" && !endings) return node.param ??= createNode();
+  let child = node.constrained.find((entry) =>
+    entry.source === source && entry.prefix === prefix && haveSameEndings(entry, segment)
+  );
   if (!child) {
     const expression = source === undefined ? undefined : compileConstraint(source);
-    child = { prefix, source, expression, node: createNode() };
+    child = { prefix, endings, source, expression, node: createNode() };
     addByPrefix(node.constrained, child);
     if (expression !== undefined && canSpan(source!, expression)) {
       addByPrefix(node.spanning, child);
@@ -150,10 +154,42 @@ export function fitsChild<T>(child: ConstrainedChild<T>, segment: string): boole
     expression.test(segment.slice(prefix.length));
 }
 
-/** Adds to a list that is tried in order, the longest prefix first. */
-export function addByPrefix<Entry extends { prefix: string }>(list: Entry[], entry: Entry): void {
+/**
+ * Divides a text among parameters, each before one of `endings`. It is cut from the right, so only
+ * the first value can hold the text beside it. Takes time linear in the text.
+ */
+export function splitValues(text: string, endings: readonly string[]): string[] | undefined {
+  const [last, ...separators] = endings.toReversed();
+  if (!text.endsWith(last!)) return undefined;
+
+  const values: string[] = [];
+  let rest = text.slice(0, text.length - last!.length);
+  for (const ending of separators) {
+    const start = rest.lastIndexOf(ending);
+    if (start < 0) return undefined;
+    values.unshift(rest.slice(start + ending.length));
+    rest = rest.slice(0, start);
+  }
+  values.unshift(rest);
+  return values.includes("") ? undefined : values;
+}
+
+/** The literal text around the parameters of a segment. */
+interface Texts {
+  readonly prefix: string;
+  readonly endings?: readonly string[] | undefined;
+}
+
+/** Whether two segments have the same text after their parameters. */
+export function haveSameEndings(first: Texts, second: Texts): boolean {
+  return JSON.stringify(first.endings) === JSON.stringify(second.endings);
+}
+
+/** Adds to a list that is tried in order: the longest prefix first, then the longest endings. */
+export function addByPrefix<Entry extends Texts>(list: Entry[], entry: Entry): void {
+  const measure = ({ endings = [] }: Texts) => endings.join("").length;
   list.push(entry);
-  list.sort((a, b) => b.prefix.length - a.prefix.length);
+  list.sort((a, b) => b.prefix.length - a.prefix.length || measure(b) - measure(a));
 }
 
 /** Makes the match of a leaf from the captured values. */

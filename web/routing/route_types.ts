@@ -7,12 +7,23 @@ import type { JoinedPathParams, PathParams } from "./path_params.ts";
  *
  * @category Routing
  */
-export interface RouteRecord<Key extends string, Input, Output> {
+export interface RouteRecord<Key extends string, Input, Output, Pattern = string> {
   /** The route. */
   readonly "~routes"?: {
     readonly [Route in Key]: { readonly input: Input; readonly output: Output };
   };
+  /** Its pattern. In an intersection these are overloads, of which inference takes the last. */
+  readonly "~last"?: () => [Pattern, Key];
 }
+
+/**
+ * The whole pattern of the last route in a chain, or `string` if that is not known.
+ *
+ * @internal
+ */
+type LastPattern<Self> = Self extends
+  { readonly "~last"?: () => [infer Pattern extends string, unknown] } ? Pattern
+  : string;
 
 /**
  * A handler of a route, with what the type checker can tell of it.
@@ -45,7 +56,14 @@ export type WithRoute<
   Input,
   Result,
 > = string extends Pattern ? Self
-  : Self & RouteRecord<`${Method} ${JoinedPattern<Prefix, Pattern>}`, Input, Awaited<Result>>;
+  :
+    & Self
+    & RouteRecord<
+      `${Method} ${JoinedPattern<Prefix, Pattern>}`,
+      Input,
+      Awaited<Result>,
+      JoinedPattern<Prefix, Pattern>
+    >;
 
 /**
  * The prefix that an application was written for.
@@ -219,6 +237,27 @@ export interface RouteMethod<
       Result
     >,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
+  /** Registers a handler for the pattern of the route before it. */
+  <Result extends Response | Promise<Response>, Input = unknown>(
+    handler: TypedHandler<PathParams<LastPattern<Self>>, Variables, Input, Result>,
+  ): WithRoute<Self, Method, "", LastPattern<Self>, Input, Result>;
+  /** Registers a handler behind middleware, for the pattern of the route before it. */
+  <
+    Result extends Response | Promise<Response>,
+    Input = unknown,
+    First extends Middleware<Variables> = Middleware<Variables>,
+  >(
+    middleware: First | Middleware<Variables> | readonly Middleware<Variables>[],
+    ...handlers: [
+      ...Middleware<Variables>[],
+      TypedHandler<
+        PathParams<LastPattern<Self>>,
+        VariablesBehind<Variables, [First]>,
+        Input,
+        Result
+      >,
+    ]
+  ): WithRoute<Self, Method, "", LastPattern<Self>, Input, Result>;
   /** Registers a handler behind any number of middlewares. */
   <Pattern extends string, Result extends Response | Promise<Response>, Input = unknown>(
     pattern: Pattern,

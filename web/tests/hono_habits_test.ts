@@ -131,7 +131,6 @@ Deno.test("`Context` says what to write for the members that it lacks", async ()
     [(c) => untyped(c).executionCtx.waitUntil(), "write c.waitUntil()"],
     [(c) => c.json(c.error), "try { await next(); }"],
     [(c) => c.html(untyped(Promise.resolve(""))), "c.html(await"],
-    [({ json }) => json({}), "(c) => c.json("],
   ];
   for (const [handler, advice] of habits) {
     assertStringIncludes(await textOf(telling().get("/", handler), "/"), advice);
@@ -303,7 +302,7 @@ Deno.test("Hono's options and methods are refused with what to write", () => {
   const app = untyped(new App());
   const habits: [() => unknown, string][] = [
     [() => new App(untyped({ strict: false })), 'trailingSlash: "ignore"'],
-    [() => app.get("/a", ok).post(ok), '("/path", handler)'],
+    [() => app.get(["/a", "/b"], ok), '("/path", handler)'],
     [() => app.mount("/b", ok, { replaceRequest: false }), 'app.all("/b/*"'],
     [() => app.get("/*.png", ok), ":file{.+\\.png}"],
     [() => basicAuth(untyped({ username: "a", password: "b" })), "users: { [name]: password }"],

@@ -49,12 +49,6 @@ export const cases = [
     task: "Destructure a handler's context",
     ...onBoth((app) => send(app.get("/", ({ req, json }) => json(req.method)))),
     result: "GET",
-    difference: {
-      kind: "open",
-      reason:
-        "A method that was taken off the context throws, so the request gets 500. Write `c.json()`.",
-      result: 500,
-    },
   },
   {
     task: "Read a JSON body",

@@ -36,11 +36,6 @@ export const cases = [
       send(app.get("/notes", reply("list")).post(reply("added")), "/notes", { method: "POST" })
     ),
     result: "added",
-    difference: {
-      kind: "open",
-      reason: "A route without a path throws. Repeat the path for each method.",
-      error: /its pattern must be text/,
-    },
   },
   {
     task: "Read path parameters",
@@ -101,12 +96,6 @@ export const cases = [
       sendEach(app.get("/jobs:purge", reply("purged")), ["/jobs:purge", "/jobs:list"])
     ),
     result: { "/jobs:purge": "purged", "/jobs:list": 404 },
-    difference: {
-      kind: "open",
-      reason:
-        "The colon begins a parameter, as in Express, so the route also takes `/jobs:list`. Write `/jobs%3Apurge`.",
-      result: { "/jobs:purge": "purged", "/jobs:list": "purged" },
-    },
   },
   {
     task: "Begin a parameter inside a segment, as in `/api/v:version`",
@@ -121,12 +110,6 @@ export const cases = [
     theirs: () => send(expressParams("/trains/:from-:to"), "/trains/BER-HAM"),
     ours: () => send(new App().get("/trains/:from-:to", echoParams), "/trains/BER-HAM"),
     result: { from: "BER", to: "HAM" },
-    difference: {
-      kind: "open",
-      reason:
-        "The pattern is refused. Take the segment as one parameter, and split it in the handler.",
-      error: /is not a name for a parameter/,
-    },
   },
   {
     task: "Follow a parameter with a file extension",
@@ -134,12 +117,6 @@ export const cases = [
     theirs: () => send(expressParams("/reports/:id.json"), "/reports/7.json"),
     ours: () => send(new App().get("/reports/:id.json", echoParams), "/reports/7.json"),
     result: { id: "7" },
-    difference: {
-      kind: "open",
-      reason:
-        "The pattern is refused. Write `:file{.+\\.json}`, and remove the extension in the handler.",
-      error: /is not a name for a parameter/,
-    },
   },
   {
     task: "Name a wildcard",
