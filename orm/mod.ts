@@ -331,11 +331,13 @@ export {
 export { Transaction } from "./transaction.ts";
 export { Update } from "./update.ts";
 export {
+  type ColumnRules,
   insertSchema,
   type RowIssue,
   type RowResult,
   type RowSchema,
   type RowSchemaOptions,
+  selectSchema,
   updateSchema,
   type ValidRow,
 } from "./validators.ts";

@@ -31,7 +31,7 @@ let uploads: typeof import("./request/save_stream.ts") | undefined;
  * @category Files and uploads
  */
 export interface MultipartLimits {
-  /** The number of parts; 413 beyond. @default {1000} */
+  /** The number of parts; 413 beyond. @default {10000} */
   parts: number;
   /**
    * The most fields of a URL-encoded form, which {@linkcode readForm} reads too.
@@ -61,7 +61,7 @@ export interface MultipartLimits {
  * @category Files and uploads
  */
 export const DEFAULT_MULTIPART_LIMITS: Readonly<MultipartLimits> = {
-  parts: 1_000,
+  parts: 10_000,
   urlencodedFields: 100_000,
   headerBytes: 16_384,
   nameLength: 200,

@@ -209,11 +209,13 @@ export {
   type ViewOptions,
 } from "../table.ts";
 export {
+  type ColumnRules,
   insertSchema,
   type RowIssue,
   type RowResult,
   type RowSchema,
   type RowSchemaOptions,
+  selectSchema,
   updateSchema,
   type ValidRow,
 } from "../validators.ts";

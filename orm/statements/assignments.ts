@@ -236,6 +236,11 @@ export function savedVersion(
   return isPlaceholder && rest.length === 0 ? given : undefined;
 }
 
+/** The key of a function by which a value makes its own expression in a SET. */
+export const TO_ASSIGNMENT: unique symbol = /* @__PURE__ */ Symbol();
+
+type Assignable = { [TO_ASSIGNMENT]?: (column: Column) => Sql } | null;
+
 /** The terms of a SET. `adapt` may replace the value of a column. */
 export function assignments(
   info: TableInfo,
@@ -247,7 +252,7 @@ export function assignments(
     const content = set[key];
     const column = columnOf(info, key);
     if (content === undefined) continue;
-    const value = cell(column, content);
+    const value = (content as Assignable)?.[TO_ASSIGNMENT]?.(column) ?? cell(column, content);
     pieces.push(join([identifier(column.name), adapt?.(column, value) ?? value], " = "));
   }
   if (pieces.length === 0) throw new DatabaseError("bad_query", "An update sets nothing");

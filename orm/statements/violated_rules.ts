@@ -45,6 +45,7 @@ function columnNames(error: DatabaseError & { detail?: string }, info: TableInfo
   const rules = [
     ...Array.from(info.columns.values(), (one) => [one]),
     ...info.options.uniques ?? [],
+    ...info.options.foreignKeys?.map(({ columns }) => columns) ?? [],
   ];
   return rules.map((columns) => columns.map(({ name }) => name))
     .find((names) => [info.name, ...names].join("_") === stem) ?? [];

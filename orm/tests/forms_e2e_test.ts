@@ -1,9 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 /** Forms whose schemas and rules are those of the ORM's tables. */
 import { assertEquals } from "@std/assert";
+import { z } from "npm:zod@4.6.7";
 import * as orm from "../mod.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { App, FormState, toHttpError, validate } from "../../web/mod.ts";
+import { databaseTest } from "../testdata/databases.ts";
 
 const { blob, boolean, eq, integer, json, lte, numeric, sql, table, text, timestamp } = orm;
 
@@ -131,15 +133,160 @@ Deno.test("a JSON column with a validator takes JSON, or the fields of its parts
   }
 });
 
-Deno.test("an insert form stores an unchecked box as false, whatever the column's default", async () => {
-  const patients = orm.table("patients", {
+/** Returns the JSON of what a handler gets or returns, or the messages of the refused form. */
+async function submit(route, body, handler = (form) => form) {
+  const onInvalid = (c, form) =>
+    c.json(form.errors.map(({ name, message }) => `${name}: ${message}`));
+  const app = new App().post(
+    "/",
+    validate({ ...route, onInvalid }, async (c, { form }) => c.json(await handler(form))),
+  );
+  return await (await app.request("/", { method: "POST", body: new URLSearchParams(body) })).json();
+}
+
+Deno.test("an insert form leaves a column's default, unless it is known to have the box", async () => {
+  const patients = table("patients", {
     consent: boolean().notNull().default(true),
     isListed: boolean().default(sql`true`),
-    isActive: boolean().notNull().default(true),
+    roles: text().array().notNull().default(["reader"]),
+    isNew: boolean().notNull(),
   });
-  const form = orm.insertSchema(patients, { omit: ["isActive"] });
-  const app = new App().post("/", validate({ form }, (c, { form }) => c.json(form)));
+  const form = orm.insertSchema(patients);
+  assertEquals(await submit({ form }, ""), { isNew: false });
+  assertEquals(await submit({ form, checkboxes: ["consent"] }, "_fields=isListed"), {
+    consent: false,
+    isListed: false,
+    isNew: false,
+  });
+});
 
-  const response = await app.request("/", { method: "POST", body: new URLSearchParams() });
-  assertEquals(await response.json(), { consent: false, isListed: false });
+Deno.test("a form's buttons are dropped, and its omitted columns refused", async () => {
+  const form = orm.insertSchema(products, { omit: ["shop"] });
+  const body = "title=Tea&intent=publish&_csrf=x&go.x=1&captcha[a]=1";
+  assertEquals(await submit({ form }, body), { title: "Tea" });
+  assertEquals(await submit({ form }, `${body}&shop=red`), ["shop: Cannot be set"]);
+});
+
+Deno.test("`omitEmpty` keeps a nullable column's value", async () => {
+  const route = { form: orm.updateSchema(products), omitEmpty: true };
+  assertEquals(await submit(route, "title=Tea&email=&extras=&sale="), { title: "Tea" });
+});
+
+Deno.test("a column's rule checks a form, and a route translates the messages", async () => {
+  const rules = {
+    title: z.string().trim().min(1, "Is empty"),
+    email: z.email("Is wrong").refine((text) => Promise.resolve(text !== "a@b.de"), "Is banned"),
+  };
+  for (
+    const form of [orm.insertSchema, orm.updateSchema].map((make) => make(products, { rules }))
+  ) {
+    assertEquals(await submit({ form }, "title=+Tea&email="), { title: "Tea", email: null });
+    assertEquals(await submit({ form }, "title=+&price=much&sale=1.5&email=a@b.de"), [
+      "title: Is empty",
+      "sale: Must be a whole number",
+      "price: Must be a number",
+      "email: Is banned",
+    ]);
+    assertEquals((await submit({ form }, "title=&slug=a")).length, 1);
+
+    const translate = (message) => ({ "Must be a number": "Keine Zahl" })[message];
+    assertEquals(await submit({ form, translate }, "title=x&price=much"), ["price: Keine Zahl"]);
+  }
+});
+
+Deno.test("`insertSchema()` reads a JSON body's local time in `timeZone`", async () => {
+  const route = { json: orm.insertSchema(products), timeZone: "Europe/Berlin" };
+  const app = new App().post("/", validate(route, (c, { json }) => c.json(json.endsAt)));
+  const body = '{"title":"Tea","endsAt":"2027-07-01T12:00"}';
+  const response = await app.request("/", { method: "POST", body });
+  assertEquals(await response.json(), "2027-07-01T10:00:00.000Z");
+});
+
+Deno.test("`selectSchema()` sends a row or a list without the omitted columns", async () => {
+  const users = table("users", { id: orm.bigint(), at: timestamp(), meta: json(), hash: text() });
+  const User = orm.selectSchema(users, { omit: ["hash"] });
+  const row = { id: 1n, at: new Date(0), meta: { a: 1 }, hash: "secret" };
+  const sent = { id: "1", at: "1970-01-01T00:00:00.000Z", meta: { a: 1 } };
+
+  for (
+    const [schema, value, expected] of [[User, row, sent], [User.array(), [row], [sent]], [
+      User,
+      {},
+      500,
+    ]]
+  ) {
+    const route = validate({ responses: { 200: schema } }, (c) => c.json(value));
+    const response = await new App({ logError() {} }).get("/", route).request("/");
+    assertEquals(response.ok ? await response.json() : response.status, expected);
+  }
+});
+
+const Settings = z.object({
+  plan: z.string(),
+  seats: z.number().optional(),
+  isPaid: z.boolean(),
+  theme: z.string().default("light"),
+  address: z.object({ city: z.string(), zip: z.string() }).optional(),
+});
+
+databaseTest("a form changes only the keys of a JSON column that it has", async (db) => {
+  const teams = table("teams", { typed: json().validatedBy(Settings), free: json() });
+  await db.createTables(teams);
+  await db.insert(teams).values({ typed: null }).run();
+  const address = { city: "Ulm", zip: "89073" };
+  const stored = { plan: "a", seats: 5, isPaid: true, theme: "dark", address };
+  const many = Object.fromEntries(Array.from({ length: 400 }, (_, at) => [`k${at}`, "x"]));
+
+  const cases = [
+    ["typed[plan]=b", { ...stored, plan: "b" }],
+    ["typed[plan]=b&_fields=typed[isPaid]&typed[x]=1", { ...stored, plan: "b", isPaid: false }],
+    ["typed[seats]=", { plan: "a", isPaid: true, theme: "dark", address }],
+    ["typed[address][city]=Aue", { ...stored, address: { ...address, city: "Aue" } }],
+    ["free[plan]=&free[seats]=5&free[isPaid]=true&free[none]=", { ...stored, plan: "" }],
+    ["free[plan]=a&_fields=free[isPaid]", { ...stored, isPaid: false }],
+    [`free[it's "a" $1?][b]=1`, { ...stored, [`it's "a" $1?`]: { b: "1" } }],
+    [Object.keys(many).map((key) => `free[${key}]=x`).join("&"), { ...stored, ...many }],
+  ];
+  const form = orm.updateSchema(teams);
+  for (const [body, expected] of cases) {
+    await db.update(teams).set({ typed: stored, free: stored }).all().run();
+    const row = await submit(
+      { form },
+      body,
+      (set) => db.update(teams).set(set).all().returning().first(),
+    );
+    assertEquals(row[body.split("[")[0]], expected, body);
+  }
+  assertEquals((await submit({ form }, "typed[seats]=many")).length, 1);
+});
+
+Deno.test("a violated foreign key is a field's message under a tenant's policies", async () => {
+  const tenant = () => text().notNull().default(orm.currentSetting("app.tenant"));
+  const own = (t) => [orm.policy("own", { using: orm.matchesSetting(t.tenant, "app.tenant") })];
+  const customers = table("customers", { tenant: tenant(), id: integer().notNull() }, (t) => ({
+    primaryKey: [t.tenant, t.id],
+    policies: own(t),
+  }));
+  const bills = table("bills", { tenant: tenant(), customerId: integer() }, (t) => ({
+    foreignKeys: [{
+      columns: [t.tenant, t.customerId],
+      references: () => [customers.tenant, customers.id],
+    }],
+    policies: own(t),
+  }));
+  await using db = orm.open("engine::memory:");
+  await db.createTables(customers, bills);
+  await db.script("CREATE ROLE shop; GRANT ALL ON customers, bills TO shop");
+
+  const save = (row) =>
+    db.transaction(async (tx) => {
+      await tx.run(sql`SET LOCAL ROLE shop`);
+      await tx.run(sql`SELECT set_config('app.tenant', 'red', true)`);
+      await tx.insert(bills).values(row).run();
+    });
+  const form = orm.insertSchema(bills, { omit: ["tenant"] });
+  const translate = (message) => `${message}!`;
+  assertEquals(await submit({ form, translate }, "customerId=9", save), [
+    "customerId: does not exist!",
+  ]);
 });

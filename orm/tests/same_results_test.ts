@@ -31,7 +31,7 @@ const NOT_DRAWN = [
   ...["alias", "excluded", "identifier", "raw", "sql", "table", "view"],
   ...["join", "placeholder", "recursive", "dynamic"],
   ...["insertSchema", "many", "manyThrough", "model", "one", "tableWith", "updateSchema"],
-  ...["policy", "allowUnguarded", "currentSetting", "matchesSetting"],
+  ...["selectSchema", "policy", "allowUnguarded", "currentSetting", "matchesSetting"],
 ];
 
 Deno.test("The generator of expressions knows every exported function and column type", () => {

@@ -146,7 +146,7 @@ const WITHOUT_OPERAND =
   excluded exists identifier insertSchema instant integer interval join json many manyThrough model
   notExists now ntile numeric one percentRank placeholder rank raw real recursive
   rowNumber sql table tableWith text time timestamp updateSchema uuid varchar view allowUnguarded
-  currentSetting matchesSetting policy`.split(/\s+/);
+  currentSetting matchesSetting policy selectSchema`.split(/\s+/);
 
 Deno.test("The test of operands knows every exported function", () => {
   const names = Object.keys(models).filter((name) => /^[a-z]/.test(name));

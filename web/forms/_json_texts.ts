@@ -1,7 +1,8 @@
 /** Reads the dates and `bigint`s of a JSON body, which JSON has as text. */
 import { setMember } from "../../_internal/records.ts";
-import { readText } from "./_scalars.ts";
-import type { Input } from "./_shape.ts";
+import type { TimeZone } from "../../_internal/time_zone.ts";
+import { readLocalTime, readText } from "./_scalars.ts";
+import { has, type Input } from "../validation/input_shape.ts";
 import { partInputs } from "./long_integers.ts";
 
 /** A recursive schema has no end of parts. */
@@ -11,17 +12,17 @@ const MAX_SEARCHED_INPUTS = 2_000;
 const MAX_ALTERNATIVES = 256;
 
 /** The inputs that may take a text as it is. */
-const TEXTS = ["any", "text", "formatted", "decimal", "instant", "base64", "checkbox"];
+const TEXTS = ["any", "text", "formatted", "decimal", "instant", "time", "base64", "checkbox"];
 
 function isWrittenAsText({ type }: Input): boolean {
   return type === "date" || type === "bigint";
 }
 
-/** Whether a schema may take a date or a `bigint` anywhere. */
+/** Whether a schema may take a date, an instant or a `bigint` anywhere. */
 export function mayTakeDateOrBigInt(inputs: readonly Input[]): boolean {
   const found = new Set(inputs);
   for (const input of found) {
-    if (isWrittenAsText(input)) return true;
+    if (isWrittenAsText(input) || input.type === "instant") return true;
     if (found.size > MAX_SEARCHED_INPUTS) continue;
     if (input.type !== "object" && input.type !== "array") continue;
 
@@ -31,24 +32,37 @@ export function mayTakeDateOrBigInt(inputs: readonly Input[]): boolean {
   return false;
 }
 
-function readDateOrBigInt(inputs: readonly Input[], text: string): unknown {
+function readDateOrBigInt(inputs: readonly Input[], text: string, zone?: TimeZone): unknown {
+  if (zone !== undefined && has(inputs, "instant") && !has(inputs, "text") && text.includes(":")) {
+    const time = readLocalTime(text, zone);
+    if (time instanceof Date) return time.toISOString();
+  }
+
   const takesText = inputs.some((input) =>
     TEXTS.includes(input.type) || input.type === "literal" && input.value === text
   );
   if (takesText) return text;
 
-  const value = readText(inputs.filter(isWrittenAsText), text);
+  const value = readText(
+    inputs.filter(isWrittenAsText),
+    text,
+    text.includes(":") ? zone : undefined,
+  );
   return value instanceof Date || typeof value === "bigint" ? value : text;
 }
 
 /** Returns a body with a date or a `bigint` for each text where the schema takes only those. */
-export function withDatesAndBigInts(body: unknown, inputs: readonly Input[]): unknown {
+export function withDatesAndBigInts(
+  body: unknown,
+  inputs: readonly Input[],
+  zone?: TimeZone,
+): unknown {
   const root = { body };
   const open: [Record<string, unknown>, string, readonly Input[]][] = [[root, "body", inputs]];
   for (let place = open.pop(); place !== undefined; place = open.pop()) {
     const [holder, key, taken] = place;
     const member = holder[key];
-    if (typeof member === "string") setMember(holder, key, readDateOrBigInt(taken, member));
+    if (typeof member === "string") setMember(holder, key, readDateOrBigInt(taken, member, zone));
     if (typeof member !== "object" || member === null || taken.length > MAX_ALTERNATIVES) continue;
     if (!taken.some(({ type }) => type === "object" || type === "array")) continue;
 

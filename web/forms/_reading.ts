@@ -3,7 +3,6 @@ import { setMember } from "../../_internal/records.ts";
 import type { SchemaIssue } from "../../_internal/standard_schema.ts";
 import type { TimeZone } from "../../_internal/time_zone.ts";
 import { isEmptyFile, isEmptyInput } from "../request/empty_input.ts";
-import { isBox, isCheckedByDefault, MAX_GROUP_DEPTH, maySendNothing } from "./_checked_defaults.ts";
 import { BOOLEANS, readJson, readText, Unreadable } from "./_scalars.ts";
 import {
   ANY,
@@ -14,11 +13,15 @@ import {
   type ObjectInput,
   takesBoolean,
   takesEmptyText,
-} from "./_shape.ts";
-import { FieldNode, isIndex } from "./field_names.ts";
+} from "../validation/input_shape.ts";
+import { FieldNode, isIndex, REMOVE_ROW } from "./field_names.ts";
+import { restoreItems } from "./stored_hints.ts";
 
 /** The most positions that the lists of one request may skip: each costs an item. */
 const MAX_SKIPPED_ITEMS = 10_000;
+
+/** Ends the search for unchecked boxes in a schema that requires itself. */
+const MAX_GROUP_DEPTH = 4;
 
 const REQUIRED = /* @__PURE__ */ new Unreadable("is required");
 
@@ -30,6 +33,8 @@ export interface ReadingOptions {
   readonly isForm: boolean;
   readonly omitEmpty: boolean;
   readonly zone: TimeZone | undefined;
+  /** The names of the form's hand-written boxes, if the route has stated them. */
+  readonly checkboxes?: readonly string[] | undefined;
 }
 
 /**
@@ -40,20 +45,40 @@ type Absence = "required" | "optional" | "unchanged";
 
 type Path = readonly (string | number)[];
 
+function hasEmptyInput({ values, children }: FieldNode): boolean {
+  return values.some(isEmptyInput) || [...children?.values() ?? []].some(hasEmptyInput);
+}
+
+function isUntouched(
+  { values, children, exact, hints }: FieldNode,
+  inputs: readonly Input[],
+): boolean {
+  if (exact !== undefined || hints?.has("item")) return false;
+  for (const value of values) {
+    const isUnchecked = takesBoolean(inputs) && BOOLEANS.get(value) === false;
+    if (!isEmptyInput(value) && !isUnchecked && value !== hints?.get("preset")?.[0]) return false;
+  }
+  for (const [key, child] of children ?? []) {
+    if (key === REMOVE_ROW) continue;
+    if (!isUntouched(child, inputsAt(inputs, [key]))) return false;
+  }
+  return true;
+}
+
 /**
- * Whether a node has an input, and all of its inputs were left empty. With the inputs of a `row`, the
- * hidden `false` of an unchecked box counts for nothing.
+ * Whether a node has an input, and all of its inputs were left empty. A select at its preset counts for
+ * nothing, and with the inputs of a `row`, so does the hidden `false` of an unchecked box.
  */
 function isBlank(node: FieldNode, row: readonly Input[] = []): boolean {
-  const hasEmptyInput = ({ values, children }: FieldNode): boolean =>
-    values.some(isEmptyInput) || [...children?.values() ?? []].some(hasEmptyInput);
-  const isEmpty = ({ values, children, exact }: FieldNode, inputs: readonly Input[]): boolean =>
-    exact === undefined && values.every((value) =>
-      isEmptyInput(value) || (BOOLEANS.get(value) === false && takesBoolean(inputs))
-    ) && [...children ?? []].every(([key, child]) =>
-      isEmpty(child, inputsAt(inputs, [key]))
-    );
-  return hasEmptyInput(node) && isEmpty(node, row);
+  return isUntouched(node, row) && hasEmptyInput(node);
+}
+
+function isRemoved({ children }: FieldNode): boolean {
+  return BOOLEANS.get(children?.get(REMOVE_ROW)?.values.at(-1)) === true;
+}
+
+function takesNumber(inputs: readonly Input[]): boolean {
+  return has(inputs, "number") || has(inputs, "bigint") || has(inputs, "decimal");
 }
 
 function takesFile(inputs: readonly Input[]): boolean {
@@ -64,6 +89,17 @@ function itemInputs(lists: readonly ArrayInput[], index: number): readonly Input
   return lists.flatMap(({ items, rest }) => (items[index] ?? rest)?.() ?? ANY);
 }
 
+function memberInputs(objects: readonly ObjectInput[], name: string): readonly Input[] {
+  const inputsOf = ({ members, rest }: ObjectInput) => (members.get(name) ?? rest)?.() ?? [];
+  return objects.length === 1 ? inputsOf(objects[0]!) : objects.flatMap(inputsOf);
+}
+
+/** Whether a node was sent as the keys of an object that the schema takes. */
+function hasKeys(inputs: readonly Input[], { children, values }: FieldNode): boolean {
+  return children !== undefined && values.length === 0 && ![...children.keys()].every(isIndex) &&
+    (has(inputs, "object") || has(inputs, "any"));
+}
+
 function leaf(value: FieldNode["values"][number]): FieldNode {
   const node = new FieldNode();
   node.values.push(value);
@@ -71,8 +107,13 @@ function leaf(value: FieldNode["values"][number]): FieldNode {
 }
 
 /** Returns the fields as they came: one value as it is, and several as a list. */
-function asSent({ values, children, exact }: FieldNode): unknown {
+function asSent({ values, children, exact, isShown, hints }: FieldNode): unknown {
   if (exact !== undefined) return exact;
+  if (hints?.has("item")) return restoreItems(values, hints);
+  // `form.checkbox()` sends nothing or "true".
+  if (isShown && children === undefined && values.every((value) => value === "true")) {
+    return values.length > 0;
+  }
   if (children === undefined) return values.length > 1 ? values : values[0];
 
   const object: Record<string, unknown> = {};
@@ -84,10 +125,11 @@ function asSent({ values, children, exact }: FieldNode): unknown {
 function fitting(objects: readonly ObjectInput[], node: FieldNode): readonly ObjectInput[] {
   if (objects.length < 2) return objects;
 
-  const fits = ({ members }: ObjectInput) =>
+  const fits = ({ members, required }: ObjectInput) =>
     [...members].every(([name, shape]) => {
-      const text = node.children?.get(name)?.values.at(-1);
       const inputs = shape();
+      const isBox = takesBoolean(inputs) && required().has(name);
+      const text = node.children?.get(name)?.values.at(-1) ?? (isBox ? "false" : undefined);
       if (typeof text !== "string" || inputs.some(({ type }) => type !== "literal")) return true;
       const value = readText(inputs, text);
       return inputs.some((input) => input.type === "literal" && input.value === value);
@@ -99,8 +141,12 @@ function fitting(objects: readonly ObjectInput[], node: FieldNode): readonly Obj
 export class Reading {
   /** The fields that have no value to give to the schema. */
   readonly issues: SchemaIssue[] = [];
-  /** The boxes that the form lacks, which the schema's default must not check. */
+  /** The members of a partial object that the form lacks, and that must not get their default. */
   readonly unchanged: Path[] = [];
+  /** The optional members that got `""`. They are absent if the schema refuses that. */
+  readonly emptied: { readonly path: Path; readonly holder: Record<string, unknown> }[] = [];
+  /** The JSON columns of an update of which the form has only some keys. */
+  readonly patched: string[] = [];
   /** The files whose content is still to be put in their place. */
   readonly uploads: (() => Promise<void>)[] = [];
   readonly #options: ReadingOptions;
@@ -123,53 +169,83 @@ export class Reading {
   ): Record<string, unknown> {
     const objects = fitting(inputs.filter((input) => input.type === "object"), node);
     const isRequired = (name: string) =>
-      objects.length > 0 && objects.every(({ required }) => required.has(name));
-    const isChecked = (name: string) =>
-      this.#options.isForm && objects.length > 0 &&
-      objects.every((object) => isCheckedByDefault(object, name));
+      objects.length > 0 && objects.every(({ required }) => required().has(name));
     const result: Record<string, unknown> = {};
+    const unchangedCount = this.unchanged.length;
 
     const read = (name: string, child: FieldNode) => {
-      const shapes = objects.flatMap(({ members, rest }) => members.get(name) ?? rest ?? []);
-      const member = shapes.length === 1 ? shapes[0]!() : shapes.flatMap((shape) => shape());
-      // A group that is left out would get its default, and so have its boxes checked again.
-      const isGroup = has(member, "object") && !isBox(member) && isChecked(name);
-      const absence = isGroup || isRequired(name) ? "required" : ifOptional;
-      const value = isGroup && child.exact === undefined && child.children === undefined &&
-          child.values.length === 0
-        ? this.#object(member, NOTHING, [...path, name], "optional")
-        : this.#value(member.length > 0 ? member : ANY, child, [...path, name], absence);
+      const member = memberInputs(objects, name);
+      const absence = isRequired(name) ? "required" : ifOptional;
+      const place = [...path, name];
+      if (child.values[0] === "on") this.#checkHandWritten(objects, child, name);
+
+      const value = this.#value(member.length > 0 ? member : ANY, child, place, absence);
       if (value === undefined) return;
 
       setMember(result, name, value);
-      if (value instanceof Blob && has(member, "base64")) {
+      if (value === "" && absence === "optional") {
+        this.emptied.push({ path: place, holder: result });
+      }
+      if (typeof value === "object" && value instanceof Blob && has(member, "base64")) {
         this.uploads.push(async () => {
           setMember(result, name, new Uint8Array(await value.arrayBuffer()).toBase64());
         });
       }
     };
-    for (const [name, child] of node.children ?? []) read(name, child);
+    node.children?.forEach((child, name) => {
+      if (name !== REMOVE_ROW || objects.some(({ members }) => members.has(name))) {
+        read(name, child);
+      }
+    });
 
     // A form sends nothing for an unchecked box or an empty list.
     const [first] = objects;
     if (!this.#options.isForm || first === undefined) return result;
-    for (const name of first.required) {
-      if (!node.children?.has(name) && isRequired(name)) read(name, NOTHING);
+    for (const name of first.required()) {
+      if (node.children?.has(name) || !isRequired(name)) continue;
+      if (first.defaultOf(name) === undefined) read(name, NOTHING);
     }
-    for (const [name, shape] of first.members) {
-      if (node.children?.has(name) || isRequired(name) || !isChecked(name)) continue;
-
-      if (objects.some(({ isPartial }) => isPartial?.(name))) {
-        if (!objects.some(({ isTransformed }) => isTransformed)) {
-          this.unchanged.push([...path, name]);
-        }
-        continue;
+    for (const name of first.members.keys()) {
+      if (!node.children?.has(name) && first.isPartial?.(name)) {
+        this.unchanged.push([...path, name]);
       }
-
-      const isTooDeep = node === NOTHING && path.length >= MAX_GROUP_DEPTH;
-      if (isTooDeep ? isBox(shape()) : maySendNothing(shape())) read(name, NOTHING);
     }
+    if (first.isTransformed) this.unchanged.length = unchangedCount;
     return result;
+  }
+
+  /** Refuses a checked box that nobody could uncheck: its absence would mean its default, `true`. */
+  #checkHandWritten(objects: readonly ObjectInput[], node: FieldNode, name: string): void {
+    const { isForm, checkboxes } = this.#options;
+    if (!isForm || checkboxes !== undefined || node.isShown) return;
+    if (!objects.some((object) => !object.isPartial?.(name) && object.defaultOf(name) === true)) {
+      return;
+    }
+
+    throw new TypeError(
+      `Cannot tell whether an absent "${name}" is unchecked or has its default, true: ` +
+        `write the box with form.checkbox(), or name it in the option "checkboxes" of validate()`,
+    );
+  }
+
+  /** Reads some keys of a stored JSON object. A key whose value is `undefined` is to be removed. */
+  #patch(inputs: readonly Input[], node: FieldNode, path: Path): Record<string, unknown> {
+    const objects = fitting(inputs.filter((input) => input.type === "object"), node);
+    const patch: Record<string, unknown> = {};
+    for (const [name, child] of node.children!) {
+      const member = has(inputs, "any") ? ANY : memberInputs(objects, name);
+      const isKept = this.#options.omitEmpty || child.hints?.has("secret");
+      if (member.length === 0 || (isKept && isBlank(child))) continue;
+
+      const absence = objects.some(({ required }) => required().has(name))
+        ? "required"
+        : "optional";
+      const value = hasKeys(member, child)
+        ? this.#patch(member, child, [...path, name])
+        : this.#value(member, child, [...path, name], absence);
+      setMember(patch, name, value);
+    }
+    return patch;
   }
 
   /** Returns `undefined` for a value that is absent. */
@@ -182,8 +258,25 @@ export class Reading {
   }
 
   #convert(inputs: readonly Input[], node: FieldNode, path: Path, absence: Absence): unknown {
-    const { values, children, exact } = node;
+    const { values, children, exact, hints } = node;
     if (exact !== undefined) return exact;
+    if (absence === "unchanged" && has(inputs, "json") && hasKeys(inputs, node)) {
+      this.patched.push(String(path[0]));
+      return this.#patch(inputs, node, path);
+    }
+    if (hints !== undefined) {
+      const isEmpty = values.length === 1 && values[0] === "";
+      if (hints.has("secret") && isEmpty && absence !== "required") return undefined;
+      if (hints.has("empty") && isEmpty && takesEmptyText(inputs) && !this.#options.omitEmpty) {
+        return "";
+      }
+      if (hints.has("null") && values.length === 0 && has(inputs, "null")) return null;
+      if (hints.has("item") && has(inputs, "array")) {
+        const list = Object.assign(new FieldNode(), { values: restoreItems(values, hints) });
+        return list.values.length === 0 ? [] : this.#list(inputs, list, path, absence);
+      }
+    }
+    if (has(inputs, "any") && (node.isShown || hints?.has("item"))) return asSent(node);
     if (children === undefined && values.length === 0) {
       return this.#unsent(inputs, node, path, absence);
     }
@@ -192,8 +285,8 @@ export class Reading {
       if (value !== undefined || has(inputs, "any")) return value;
     }
     if (has(inputs, "any")) {
-      if (has(inputs, "null") && isBlank(node)) return null;
-      return this.#options.omitEmpty && isBlank(node) ? undefined : asSent(node);
+      if (this.#options.omitEmpty && isBlank(node)) return undefined;
+      return has(inputs, "null") && isBlank(node) ? null : asSent(node);
     }
     if (children !== undefined && !values.every(isEmptyInput)) {
       return new Unreadable("is sent both as a value and with keys");
@@ -206,9 +299,14 @@ export class Reading {
     if (children === undefined) return this.#scalar(inputs, node, absence);
     if (!has(inputs, "object")) return asSent(node);
 
-    if (isBlank(node) && has(inputs, "null")) return null;
-    if (isBlank(node) && absence === "optional") return undefined;
+    if (has(inputs, "null") && isBlank(node)) return this.#nullOrAbsent(absence);
+    if (absence === "optional" && isBlank(node)) return undefined;
     return this.#object(inputs, node, path, "optional");
+  }
+
+  /** The value of an empty input that may be `null`. A required member cannot be left out. */
+  #nullOrAbsent(absence: Absence): null | undefined {
+    return this.#options.omitEmpty && absence !== "required" ? undefined : null;
   }
 
   /** Reads the only field of a JSON column. Without a result, its validator's own rules apply. */
@@ -218,7 +316,7 @@ export class Reading {
     if (!isEmptyInput(value)) return typeof value === "string" ? readJson(inputs, value) : value;
 
     // An empty text is not JSON, so it cannot stand for an empty string.
-    if (has(inputs, "null") && !isEmptyFile(value)) return null;
+    if (has(inputs, "null") && !isEmptyFile(value)) return this.#nullOrAbsent(absence);
     return has(inputs, "any") ? this.#empty([], value, absence) : undefined;
   }
 
@@ -228,17 +326,18 @@ export class Reading {
     const checkbox = inputs.find((input) => input.type === "checkbox");
     if (checkbox !== undefined) return checkbox.unchecked;
     if (has(inputs, "array")) return [];
-    if (node !== NOTHING) return has(inputs, "null") ? null : undefined;
+    // A group of radio buttons sends nothing until one is chosen.
+    if (has(inputs, "null") && (node !== NOTHING || has(inputs, "literal"))) return null;
+    if (node !== NOTHING) return undefined;
 
-    // The error then names the missing members, and an object of checkboxes is whole. The depth ends
-    // a schema that requires itself.
+    // The error then names the missing members, and an object of checkboxes is whole.
     const isGroup = absence === "required" && inputs.length === 1 && path.length < MAX_GROUP_DEPTH;
     return isGroup && has(inputs, "object")
       ? this.#object(inputs, node, path, "optional")
       : undefined;
   }
 
-  #scalar(inputs: readonly Input[], { values }: FieldNode, absence: Absence): unknown {
+  #scalar(inputs: readonly Input[], { values, hints }: FieldNode, absence: Absence): unknown {
     if (values.length > 1) {
       // A hidden `false` comes before the checkbox that overrides it.
       if (has(inputs, "checkbox") && values.length === 2) return values[1];
@@ -246,12 +345,16 @@ export class Reading {
       return isCheckbox ? BOOLEANS.get(values.at(-1)) : values;
     }
 
-    const value = values[0]!;
+    // A pasted number often has a space beside it.
+    const sent = values[0]!;
+    const isNumber = typeof sent === "string" && takesNumber(inputs) && !has(inputs, "text");
+    const value = isNumber ? sent.trim() : sent;
     if (isEmptyInput(value)) return this.#empty(inputs, value, absence);
     if (typeof value !== "string") return value;
 
     // A browser sends each line break as CRLF, but counts it as one character for `maxlength`.
-    const text = this.#options.isForm ? value.replaceAll("\r\n", "\n") : value;
+    const hasBreaks = this.#options.isForm && value.includes("\r") && !hints?.has("crlf");
+    const text = hasBreaks ? value.replaceAll("\r\n", "\n") : value;
     return readText(inputs, text, this.#options.zone);
   }
 
@@ -259,11 +362,12 @@ export class Reading {
     // A file input cannot show the stored file, so leaving it empty does not ask to delete that.
     const isFile = isEmptyFile(value) || takesFile(inputs);
     if (isFile && absence !== "required") return undefined;
-    if (has(inputs, "null")) return null;
+    if (has(inputs, "null")) return this.#nullOrAbsent(absence);
     if (isFile) return undefined;
 
     if (takesEmptyText(inputs)) return this.#options.omitEmpty ? undefined : "";
-    if (absence === "unchanged") return REQUIRED;
+    const isOmitted = this.#options.omitEmpty && has(inputs, "formatted");
+    if (absence === "unchanged" && !isOmitted) return REQUIRED;
     // The schema's message for a format says more than the one for a missing string.
     return absence === "required" && has(inputs, "formatted") ? "" : undefined;
   }
@@ -272,23 +376,35 @@ export class Reading {
     const lists = inputs.filter((input) => input.type === "array");
     const first = itemInputs(lists, 0);
     const hasRows = has(first, "object") || has(first, "array");
-    const items = node.children ? this.#numberedItems(node, hasRows) : node.values.map(leaf);
+    const isTuple = lists.some(({ items }) => items.length > 0);
+
+    // Rails puts an empty `tags[]` before a list's boxes, so that unchecking all clears the list.
+    const mayBeCleared = this.#options.isForm && node.isList;
+    const hasPlaceholder = mayBeCleared && node.values[0] === "" && !isTuple &&
+      !has(first, "null") &&
+      (node.values.length === 1 || node.isShown);
+    if (hasPlaceholder && node.values.length === 1 && node.children === undefined) {
+      return has(inputs, "null") ? null : [];
+    }
+
+    const isKept = (row: FieldNode) =>
+      isTuple || !(isRemoved(row) && inputsAt(first, [REMOVE_ROW]).length === 0) &&
+        (has(first, "null") || !has(first, "object") || !isBlank(row, first));
+    const items = node.children
+      ? this.#numberedItems(node, hasRows, isKept)
+      : node.values.slice(hasPlaceholder ? 1 : 0).map(leaf);
     if (items instanceof Unreadable) return items;
 
-    // Spare rows and file inputs at the end can go, since that moves no other item.
-    const isTuple = lists.some(({ items }) => items.length > 0);
+    // Spare lists and file inputs at the end can go, since that moves no other item.
     if (!isTuple && (hasRows || takesFile(first))) {
       while (items.length > 0 && isBlank(items.at(-1)!, first)) items.pop();
       if (items.length === 0) return hasRows || absence === "required" ? [] : undefined;
     }
 
     const holdsEmpty = has(first, "null") || (takesEmptyText(first) && !this.#options.omitEmpty);
-    // Rails puts an empty `tags[]` before a list's boxes, so that unchecking all clears the list.
-    const mayBeCleared = this.#options.isForm && node.isList;
-    const isPlaceholder = mayBeCleared && items.length === 1 && !isTuple && !has(first, "null");
-    if ((!holdsEmpty || isPlaceholder) && absence !== "required" && isBlank(node)) {
+    if (!holdsEmpty && absence !== "required" && isBlank(node)) {
       const isCleared = absence === "unchanged" || mayBeCleared;
-      return has(inputs, "null") ? null : isCleared ? [] : undefined;
+      return has(inputs, "null") ? this.#nullOrAbsent(absence) : isCleared ? [] : undefined;
     }
     return items.map((item, index) =>
       this.#item(isTuple ? itemInputs(lists, index) : first, item, [...path, index])
@@ -311,13 +427,18 @@ export class Reading {
   }
 
   /** The numbers of rows only give their order. Those of plain values are their positions. */
-  #numberedItems(node: FieldNode, hasRows: boolean): FieldNode[] | Unreadable {
+  #numberedItems(
+    node: FieldNode,
+    hasRows: boolean,
+    isKept: (row: FieldNode) => boolean,
+  ): FieldNode[] | Unreadable {
     const children = node.children!;
     let keys = [...children.keys()];
     if (!keys.every(isIndex)) return new Unreadable("must have items with numbers");
     keys.sort((a, b) => Number(a) - Number(b));
 
-    if (!hasRows) {
+    if (hasRows) keys = keys.filter((key) => isKept(children.get(key)!));
+    else {
       const length = Number(keys.at(-1)) + 1;
       this.#skippedItems += length - keys.length;
       if (this.#skippedItems > MAX_SKIPPED_ITEMS) return new Unreadable("skips too many items");

@@ -2,8 +2,8 @@
 import { mayHaveLongInteger, parseJson } from "../../_internal/exact_integer.ts";
 import { type TimeZone, toInstant, UTC } from "../../_internal/time_zone.ts";
 import { fitIntegers, keepsDigits, TOO_LARGE } from "./long_integers.ts";
-import { has, type Input } from "./_shape.ts";
-import { INSTANT, instantOf, isRepeated, parseLocalTime } from "./local_time.ts";
+import { has, type Input } from "../validation/input_shape.ts";
+import { formatOffset, INSTANT, instantOf, isRepeated, parseLocalTime } from "./local_time.ts";
 
 /** The reason why a field has no value to give to its schema. */
 export class Unreadable {
@@ -55,13 +55,28 @@ function toBigInt(text: string): bigint | undefined {
   return digits === undefined ? undefined : BigInt(digits);
 }
 
-function fromLocalTime(text: string, zone: TimeZone | undefined): Date | Unreadable | undefined {
+const NEEDS_OFFSET = /* @__PURE__ */ new Unreadable(
+  "needs an offset, since the route has no timeZone",
+);
+
+/** Gives the value of a `time` input its seconds, and the offset that the zone has now. */
+function readClock(text: string, zone: TimeZone | undefined): string | Unreadable | undefined {
+  if (!/^\d\d:\d\d(?::\d\d(?:\.\d+)?)?$/.test(text)) return undefined;
+  if (zone === undefined) return NEEDS_OFFSET;
+  return text.padEnd("00:00:00".length, ":00") + formatOffset(zone.offsetAt(Date.now()));
+}
+
+/** Returns the instant of a day or a time without an offset, or `undefined` for another text. */
+export function readLocalTime(
+  text: string,
+  zone: TimeZone | undefined,
+): Date | Unreadable | undefined {
   const localMs = parseLocalTime(text);
   if (Number.isNaN(localMs)) return undefined;
 
   const isDay = !text.includes(":");
   if (isDay) return new Date(toInstant(localMs, zone ?? UTC));
-  if (zone === undefined) return new Unreadable("needs an offset, since the route has no timeZone");
+  if (zone === undefined) return NEEDS_OFFSET;
   return instantOf(localMs, zone) ?? new Unreadable("does not exist, since the clocks skip it");
 }
 
@@ -77,7 +92,7 @@ function readAs(input: Input, text: string, zone: TimeZone | undefined): unknown
       return /^-?\.|e/i.test(text) ? plainDecimal(text) : undefined;
     case "date": {
       const isInstant = INSTANT.test(text) && !Number.isNaN(parseLocalTime(text.slice(0, 10)));
-      return isInstant ? new Date(text) : fromLocalTime(text, zone);
+      return isInstant ? new Date(text) : readLocalTime(text, zone);
     }
     case "instant": {
       // `FormState` shows such a time with its offset, which a schema for UTC would refuse.
@@ -87,9 +102,11 @@ function readAs(input: Input, text: string, zone: TimeZone | undefined): unknown
       }
 
       // Without a zone, a day is not an instant, and the schema says so.
-      const time = zone === undefined && !text.includes(":") ? text : fromLocalTime(text, zone);
+      const time = zone === undefined && !text.includes(":") ? text : readLocalTime(text, zone);
       return time instanceof Date ? time.toISOString() : time;
     }
+    case "time":
+      return readClock(text, zone);
     case "literal": {
       const { value } = input;
       const type = typeof value;
@@ -121,8 +138,10 @@ export function readJson(inputs: readonly Input[], text: string): unknown {
 
 /** Returns the value that a text spells. Any other text is left for the schema to refuse. */
 export function readText(inputs: readonly Input[], text: string, zone?: TimeZone): unknown {
-  const isListed = inputs.some((input) => input.type === "literal" && input.value === text);
-  if (isListed || has(inputs, "text")) return text;
+  if (has(inputs, "text")) return text;
+  if (has(inputs, "literal") && inputs.some((input) => "value" in input && input.value === text)) {
+    return text;
+  }
 
   // "1" is a number where the schema takes both a number and a boolean.
   let asBoolean: boolean | undefined;

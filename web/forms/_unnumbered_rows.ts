@@ -1,6 +1,6 @@
 /** Finds where the rows of `lines[][qty]` begin, which only the order of the fields tells. */
 import { BOOLEANS } from "./_scalars.ts";
-import { has, type Shape, takesBoolean } from "./_shape.ts";
+import { has, type Shape, takesBoolean } from "../validation/input_shape.ts";
 
 /** A field of a row. */
 export interface RowField {

@@ -2,11 +2,15 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { HttpError } from "../http_error.ts";
 import type { Field } from "../request/body_readers.ts";
-import { inputsAt, type Shape } from "./_shape.ts";
+import { inputsAt, type Shape } from "../validation/input_shape.ts";
 import { UnnumberedRows } from "./_unnumbered_rows.ts";
+import { type Hints, isHint, parseHint } from "./stored_hints.ts";
 
 /** The hidden field whose values name the controls that send nothing when they are left empty. */
 export const SHOWN_FIELDS = "_fields";
+
+/** The field of a row that removes the row if it is checked. */
+export const REMOVE_ROW = "_destroy";
 
 /** A name with more keys or more characters is not taken apart. */
 const MAX_KEYS = 32;
@@ -39,6 +43,10 @@ export class FieldNode {
   itemKeys: readonly string[] | undefined;
   /** Whether its name ends in `[]`. */
   isList = false;
+  /** Whether {@linkcode SHOWN_FIELDS} names it. */
+  isShown = false;
+  /** What the form has said about the stored value. */
+  hints: Hints | undefined;
   /** The value that the typed client has stated, in place of what the fields would mean. */
   exact: unknown;
   /** In the root, the name of a field like `lines[][qty]` whose row is not certain. */
@@ -50,7 +58,7 @@ export class FieldNode {
    */
   static of(
     fields: Iterable<Field>,
-    split: (name: string) => string[],
+    split: (name: string) => readonly string[],
     addsShown: boolean,
     shape: Shape,
     exact: readonly [name: string, value: unknown][] = [],
@@ -69,26 +77,50 @@ export class FieldNode {
       return keys;
     };
 
-    for (const [name, value] of fields) {
-      const isShown = addsShown && name === SHOWN_FIELDS && typeof value === "string";
-      const keys = countKeys(isShown ? value : name);
+    const hints: Field[] = [];
+    for (const field of fields) {
+      if (addsShown && isHint(field[0])) {
+        hints.push(field);
+        continue;
+      }
+
+      const value = field[1];
+      const isShown = addsShown && field[0] === SHOWN_FIELDS && typeof value === "string";
+      const name = isShown ? value : field[0];
+      const keys = countKeys(name);
       const node = root.#reach(
         keys,
         (list, at) =>
           getOrInsert(lists, list, () => new UnnumberedRows()).add({
-            name: isShown ? value : name,
+            name,
             keys: keys.slice(at + 1),
             value: isShown ? undefined : value,
             shape: () => inputsAt(shape(), keys),
           }),
       );
-      if (!isShown) node.values.push(value);
+      if (isShown) node.isShown = true;
+      else node.values.push(value);
+    }
+
+    // A hint is about a control that the form has, and adds none.
+    for (const [fieldName, value] of hints) {
+      const { kind, name } = parseHint(fieldName);
+      const node = root.find(countKeys(name));
+      if (node) getOrInsert(node.hints ??= new Map(), kind, () => []).push(String(value));
     }
 
     for (const [name, value] of exact) root.#reach(countKeys(name), () => 0).exact = value;
 
     for (const rows of lists.values()) root.ambiguousName ??= rows.ambiguousName();
     return root;
+  }
+
+  /** Returns the node at some keys, if there is one. */
+  find(keys: readonly string[]): FieldNode | undefined {
+    return keys.reduce<FieldNode | undefined>(
+      (node, key) => key === "" ? node : node?.children?.get(key),
+      this,
+    );
   }
 
   /** Returns the node at some keys, and adds it if it is missing. */
@@ -104,7 +136,8 @@ export class FieldNode {
     }
 
     const key = isAppended ? String(rowOf(this, at)) : keys[at]!;
-    const child = getOrInsert(this.children ??= new Map(), key, () => new FieldNode());
+    let child = (this.children ??= new Map()).get(key);
+    if (child === undefined) this.children.set(key, child = new FieldNode());
     return child.#reach(keys, rowOf, at + 1);
   }
 }

@@ -1,32 +1,49 @@
 /** Reads the fields of a form or a query, or parameters or headers, as a schema takes them. */
 import { mayHaveLongInteger } from "../../_internal/exact_integer.ts";
-import { isRecord } from "../../_internal/records.ts";
-import type { SchemaIssue, SchemaResult, StandardSchema } from "../../_internal/standard_schema.ts";
-import { jsonSchemaOf } from "../validation/json_schema_of.ts";
+import { isPlainObject, isRecord } from "../../_internal/records.ts";
+import {
+  describePath,
+  type SchemaIssue,
+  type SchemaResult,
+  type StandardSchema,
+} from "../../_internal/standard_schema.ts";
+import type { TimeZone } from "../../_internal/time_zone.ts";
+import { findInputs } from "../validation/schema_inputs.ts";
 import { HttpError } from "../http_error.ts";
-import { SchemaTree } from "./libraries/schema_tree.ts";
 import type { Field } from "../request/body_readers.ts";
-import { withoutMember } from "./_checked_defaults.ts";
-import { jsonSchemaInputs } from "./_json_schema_shape.ts";
 import { mayTakeDateOrBigInt, withDatesAndBigInts } from "./_json_texts.ts";
-import { libraryInputs } from "./_library_shape.ts";
 import { fitIntegers } from "./long_integers.ts";
 import { Reading, type ReadingOptions } from "./_reading.ts";
-import { ANY, has, type Input, inputsAt, lazyShape, type Shape } from "./_shape.ts";
+import {
+  ANY,
+  has,
+  type Input,
+  inputsAt,
+  lazyShape,
+  type Shape,
+} from "../validation/input_shape.ts";
 import { EXACT_VALUES } from "./exact_values.ts";
 import { FieldNode, keysOf, SHOWN_FIELDS } from "./field_names.ts";
 
 const POSITION = /\[\d+\]$/;
+
+/** The most names whose keys a reader remembers, and the longest. */
+const MAX_REMEMBERED_NAMES = 1_000;
+const MAX_REMEMBERED_LENGTH = 100;
 
 /** The ORM's schemas say this of their columns, since JSON Schema cannot. */
 interface RowSchema {
   readonly "~columns"?: {
     /** Whether an absent property keeps its stored value. */
     readonly isUpdate: boolean;
+    /** All of the table's properties, also the omitted ones. */
+    readonly names: readonly string[];
     readonly nullable: readonly string[];
     readonly json: readonly string[];
     /** The defaults of an insert, by column. */
     readonly defaults: ReadonlyMap<string, unknown>;
+    /** Returns the schema for an update that has only some keys of these JSON columns. */
+    withPatches(names: readonly string[]): StandardSchema;
   };
 }
 
@@ -35,7 +52,11 @@ export interface ReadFields {
   readonly value: Record<string, unknown>;
   /** The fields that have no value to give to the schema. */
   readonly issues: readonly SchemaIssue[];
-  /** Removes from the schema's output the boxes that the form lacks and a default has checked. */
+  /** The schema that checks this value, if it is not the route's own. */
+  readonly schema: StandardSchema | undefined;
+  /** Removes the empty optional texts that the schema has refused, and returns whether there were any. */
+  omitRefused(issues: readonly SchemaIssue[]): boolean;
+  /** Removes from the schema's output the defaults of a partial object that the form lacks. */
   withoutUnsent(output: unknown): unknown;
   /** The shape by which the fields were read. */
   readonly shape: Shape;
@@ -43,17 +64,23 @@ export interface ReadFields {
   sentKeys(path: readonly string[]): string[];
 }
 
-function inputsOf(schema: StandardSchema): readonly Input[] {
-  const tree = SchemaTree.of(schema);
-  if (tree !== undefined) return libraryInputs(tree, schema["~standard"].vendor)(schema);
+/** Removes a member from a schema's output. A frozen part is copied, and any other is changed. */
+function withoutMember(value: unknown, path: readonly (string | number)[]): unknown {
+  const [key, ...rest] = path;
+  if (!(Array.isArray(value) || isPlainObject(value)) || !Object.hasOwn(value, key!)) return value;
 
-  let described;
-  try {
-    described = jsonSchemaOf(schema, "input");
-  } catch {
-    // The library cannot describe this schema, so it gets the fields as they came.
-  }
-  return described === undefined ? ANY : jsonSchemaInputs(described, described);
+  const copy = () => Array.isArray(value) ? [...value] : { ...value };
+  const members = (Object.isFrozen(value) ? copy() : value) as Record<string, unknown>;
+  if (rest.length === 0) delete members[key!];
+  else members[key!] = withoutMember(members[key!], rest);
+  return members;
+}
+
+function omitRefused({ emptied }: Reading, issues: readonly SchemaIssue[]): boolean {
+  const paths = new Set(issues.map(({ path }) => describePath(path)));
+  const refused = emptied.filter(({ path }) => paths.has(describePath(path)));
+  for (const { holder, path } of refused) delete holder[path.at(-1)!];
+  return refused.length > 0;
 }
 
 /** The JSON Schema of a JSON column, or of one with a codec, takes anything and so says too little. */
@@ -128,28 +155,30 @@ function numberItems(fields: readonly Field[], exact: [string, unknown][]): read
 /** The reader for one validator. A function gets the names and values as they came. */
 export class FieldReader {
   readonly #shape: Shape;
-  readonly #isUpdate: boolean;
+  readonly #columns: RowSchema["~columns"];
+  readonly #keys = new Map<string, readonly string[]>();
   readonly #isSchema: boolean;
   #takesDateOrBigInt: boolean | undefined;
 
   constructor(validator: object) {
     const columns = (validator as RowSchema)["~columns"];
-    this.#isUpdate = columns?.isUpdate ?? false;
+    this.#columns = columns;
     this.#isSchema = "~standard" in validator;
     this.#shape = lazyShape(() =>
       "~standard" in validator
-        ? inputsOf(validator as StandardSchema).map((input) => withColumns(input, columns))
+        ? findInputs(validator as StandardSchema).map((input) => withColumns(input, columns))
         : ANY
     );
   }
 
   async read(fields: readonly Field[], options: ReadingOptions): Promise<ReadFields> {
     // These hidden fields are meant for the framework, unless the schema asks for them.
-    const isOurs = (name: string) => has(this.#shape(), "object") && !this.#declares(name);
+    const isOurs = (name: string) => this.#isSchema && !this.#declares(name);
     const readsExact = this.#isSchema && !this.#declares(EXACT_VALUES);
     const exact = readsExact ? readExact(fields, options.omitEmpty) : [];
+    const boxes = this.#isSchema ? options.checkboxes ?? [] : [];
     const root = FieldNode.of(
-      numberItems(fields, exact),
+      [...numberItems(fields, exact), ...boxes.map((name): Field => [SHOWN_FIELDS, name])],
       (name) => this.#split(name),
       isOurs(SHOWN_FIELDS),
       this.#shape,
@@ -159,13 +188,19 @@ export class FieldReader {
     // This is not an issue for `onInvalid`, whose page would show the field in a guessed row.
     if (root.ambiguousName !== undefined) throw ambiguousRows(root.ambiguousName);
     if (isOurs("_method")) root.children!.delete("_method");
+    // A form also sends its buttons, and the fields of captchas and other middleware.
+    for (const name of options.isForm && this.#columns ? root.children!.keys() : []) {
+      if (!this.#columns!.names.includes(keysOf(name)[0]!)) root.children!.delete(name);
+    }
 
     const reading = new Reading(options);
-    const value = reading.root(this.#shape(), root, this.#isUpdate);
+    const value = reading.root(this.#shape(), root, this.#columns?.isUpdate ?? false);
     for (const upload of reading.uploads) await upload();
     return {
       value,
       issues: reading.issues,
+      schema: reading.patched.length > 0 ? this.#columns!.withPatches(reading.patched) : undefined,
+      omitRefused: (issues) => omitRefused(reading, issues),
       withoutUnsent: (output) => reading.unchanged.reduce(withoutMember, output),
       shape: this.#shape,
       sentKeys: (path) => sentKeys(root, path),
@@ -181,9 +216,9 @@ export class FieldReader {
   }
 
   /** Returns a JSON body with the dates and `bigint`s that the schema takes in place of their text. */
-  reviveJson(value: unknown): unknown {
+  reviveJson(value: unknown, zone: TimeZone | undefined): unknown {
     this.#takesDateOrBigInt ??= mayTakeDateOrBigInt(this.#shape());
-    return this.#takesDateOrBigInt ? withDatesAndBigInts(value, this.#shape()) : value;
+    return this.#takesDateOrBigInt ? withDatesAndBigInts(value, this.#shape(), zone) : value;
   }
 
   /** Splits a header or a parameter of the path at its commas where the schema takes only a list. */
@@ -209,8 +244,21 @@ export class FieldReader {
     return this.#shape().some((input) => input.type === "object" && input.members.has(name));
   }
 
+  #split(name: string): readonly string[] {
+    const remembered = this.#keys.get(name);
+    if (remembered !== undefined) return remembered;
+
+    const keys = this.#findKeys(name);
+    if (this.#keys.size === MAX_REMEMBERED_NAMES) this.#keys.clear();
+    // A name may be a slice of the body, which the copy does not keep alive.
+    if (name.length <= MAX_REMEMBERED_LENGTH) {
+      this.#keys.set(...structuredClone([name, keys] as const));
+    }
+    return keys;
+  }
+
   /** A name stays whole if the schema has it so, or has no list or object for its first key. */
-  #split(name: string): string[] {
+  #findKeys(name: string): string[] {
     const keys = keysOf(name);
     if (keys.length === 1 || this.#declares(name)) return [name];
 

@@ -47,7 +47,7 @@ Deno.test("`omitEmpty` moves no value without a schema either", async () => {
 Deno.test("`validate()` makes an empty input null where its schema allows that", async () => {
   const schema = object({ title: TEXT, sale: { type: ["integer", "null"] }, age: INTEGER });
   assertEquals(await read(schema, "title=&sale=&age="), { title: "", sale: null });
-  assertEquals(await read(schema, "title=&sale=&age=", { omitEmpty: true }), { sale: null });
+  assertEquals(await read(schema, "title=&sale=&age=", { omitEmpty: true }), {});
   assertEquals(await read(object({ a: { ...TEXT, format: "email" } }), "a="), {});
 });
 
@@ -79,7 +79,7 @@ Deno.test("`validate()` tells an unchecked box from one that the form lacks", as
   assertEquals(await read(schema, "_fields=done&_fields=tags"), { done: false, tags: [] });
 });
 
-Deno.test("`validate()` reads rows in each notation, and drops only the blank ones at the end", async () => {
+Deno.test("`validate()` reads rows in each notation, and drops the blank ones", async () => {
   const schema = object({ lines: list(object({ sku: TEXT, qty: INTEGER })) });
   const bodies = [
     "lines[0][sku]=mug&lines[1][sku]=pot&lines[1][qty]=5&lines[2][sku]=&lines[2][qty]=",
@@ -94,7 +94,7 @@ Deno.test("`validate()` reads rows in each notation, and drops only the blank on
       body,
     );
   }
-  assertEquals(await read(schema, "lines[0][qty]=&lines[1][qty]=5"), { lines: [{}, { qty: 5 }] });
+  assertEquals(await read(schema, "lines[0][qty]=&lines[1][qty]=5"), { lines: [{ qty: 5 }] });
   const removable = object({
     lines: list({ anyOf: [object({ qty: INTEGER }), { type: "null" }] }),
   });
@@ -235,39 +235,79 @@ Deno.test("a form that is saved as it was shown keeps a time of the repeated hou
   }
 });
 
-Deno.test("`validate()` does not let a default check an unchecked box again", async () => {
+Deno.test("`validate()` keeps the default of a box, unless the form is known to have it", async () => {
   const schema = object({
     consent: { ...BOOLEAN, default: true },
     topics: { ...list(TEXT), default: ["news"] },
     size: { ...INTEGER, default: 5 },
     isAdmin: BOOLEAN,
   });
-  assertEquals(await read(schema, ""), { consent: false, topics: [], size: 5 });
-  assertEquals(await read(schema, "consent=on&topics=a"), {
+  const declared = { checkboxes: ["consent", "topics"] };
+  const unchecked = { consent: false, topics: [], size: 5 };
+  assertEquals(await read(schema, ""), { consent: true, topics: ["news"], size: 5 });
+  assertEquals(await read(schema, "_fields=consent&_fields=topics"), unchecked);
+  assertEquals(await read(schema, "", declared), unchecked);
+  assertEquals(await read(schema, "consent=on&topics=a", declared), {
     consent: true,
     topics: ["a"],
     size: 5,
   });
 });
 
-Deno.test("`validate()` does not let a group's default check its boxes again", async () => {
-  const mail = { ...BOOLEAN, default: true };
-  const group = (properties, required, value = {}) => ({
-    ...object(properties, required),
-    default: value,
-  });
-  const schema = object({ g: group({ mail, note: TEXT }) });
-  assertEquals(await read(schema, ""), { g: { mail: false } });
-  assertEquals(await read(schema, "_fields=g"), { g: { mail: false } });
-  assertEquals(await read(schema, "g[note]="), { g: { mail: false, note: "" } });
-  assertEquals(await read(object({ o: group({ g: group({ mail }) }) }), ""), {
-    o: { g: { mail: false } },
-  });
+Deno.test("`validate()` keeps the default of a group, unless the form is known to have it", async () => {
+  const schema = object({ g: { ...object({ mail: BOOLEAN }), default: { mail: true } } });
+  assertEquals(await read(schema, ""), { g: { mail: true } });
+  assertEquals(await read(schema, "_fields=g[mail]"), { g: { mail: false } });
+  assertEquals(await read(schema, "", { checkboxes: ["g[mail]"] }), { g: { mail: false } });
+});
 
-  // A form with this group would have sent its text input.
-  const stored = { mail: true, to: "ada" };
-  assertEquals(await read(object({ g: group({ mail, to: TEXT }, ["to"], stored) }), ""), {
-    g: stored,
+Deno.test("`validate()` fails for a hand-written box that nobody could uncheck", async () => {
+  const form = JsonSchema.strict(object({ news: { ...BOOLEAN, default: true } }));
+  const app = new App().post("/", validate({ form }, (c) => c.text("Saved")))
+    .onError((error, c) => c.text(error.message));
+  assertStringIncludes(await (await app.request("/", post("news=on"))).text(), '"checkboxes"');
+  assertEquals(await (await app.request("/", post("news=false&news=on"))).text(), "Saved");
+});
+
+Deno.test("`validate()` removes a row by `_destroy`, and a spare one with a select at its preset", async () => {
+  const schema = object({ l: list(object({ sku: TEXT, rate: INTEGER }, ["sku", "rate"])) });
+  const kept = "l[1][sku]=pot&l[1][rate]=7&_fields=l[1][_destroy]";
+  const spare = "l[2][sku]=&_stored:preset:l[2][rate]=19&l[2][rate]=";
+  const pot = { sku: "pot", rate: 7 };
+  assertEquals(await read(schema, `l[0][sku]=mug&l[0][_destroy]=1&${kept}`), { l: [pot] });
+  assertEquals(await read(schema, `${kept}&${spare}19`), { l: [pot] });
+  assertEquals(await read(schema, `${kept}&${spare}7`), { l: [pot, { sku: "", rate: 7 }] });
+});
+
+Deno.test("`validate()` drops Rails' empty `tags[]` from a required list, and beside named boxes", async () => {
+  const schema = object({ tags: list(TEXT) }, ["tags"]);
+  assertEquals(await read(schema, "tags[]="), { tags: [] });
+  assertEquals(await read(schema, "tags[]=&tags[]=a", { checkboxes: ["tags"] }), { tags: ["a"] });
+});
+
+Deno.test("`validate()` reads a `time` input for the format `time` in the route's zone", async () => {
+  const schema = object({ at: { ...TEXT, format: "time" } });
+  assertEquals(await read(schema, "at=09:30", { timeZone: "Asia/Tokyo" }), {
+    at: "09:30:00+09:00",
   });
-  assertEquals(await read(object({ g: object({ mail }) }), ""), {});
+  assertEquals(await read(schema, "at=09:30"), [
+    "at needs an offset, since the route has no timeZone",
+  ]);
+});
+
+Deno.test("`validate()` leaves out an empty optional text with a least length", async () => {
+  assertEquals(await read(object({ nick: { ...TEXT, minLength: 3 } }), "nick="), {});
+});
+
+Deno.test("`validate()` takes a multipart form of 900 rows, and marks each wrong one", async () => {
+  const body = new FormData();
+  for (let row = 0; row < 900; row++) {
+    for (const key of ["a", "b", "c", "at"]) body.set(`l[${row}][${key}]`, "2027-07-01T12:00");
+  }
+  const form = JsonSchema.strict(
+    object({ l: list(object({ at: { ...TEXT, format: "date-time" } })) }),
+  );
+  const route = validate({ form, onInvalid: (c, { errors }) => c.json(errors.length) }, () => {});
+  const response = await new App().post("/", route).request("/", { method: "POST", body });
+  assertEquals(await response.json(), 900);
 });

@@ -2,7 +2,7 @@ import type { Context } from "../context.ts";
 import type { FormState } from "./form_state.ts";
 
 /**
- * The options of `validate()` for a form or a query that a browser sends.
+ * The options of `validate()` for what a browser sends.
  *
  * @category Validation
  */
@@ -16,6 +16,25 @@ export interface FormOptions {
    */
   // deno-lint-ignore no-explicit-any
   readonly timeZone?: string | ((context: Context<any, any>) => string | Promise<string>);
+  /**
+   * The names of the form's hand-written checkboxes, and of its lists of them. If one is absent, it is
+   * `false` or empty, whatever its default is. `form.checkbox()` needs no entry.
+   *
+   * @default {none: an absent box is `false` only if it is required and has no default}
+   */
+  readonly checkboxes?: readonly string[];
+  /**
+   * Replaces or translates a message of the schema, of a violated rule or of `validate()` itself. The
+   * message stays if it returns `undefined`.
+   *
+   * @default {none}
+   */
+  // deno-lint-ignore no-explicit-any
+  readonly translate?: (
+    message: string,
+    path: string,
+    context: Context<any, any>,
+  ) => string | undefined;
   /**
    * Shows a refused form again, or the query if the route has no form. The status is 422 unless the
    * response names another.

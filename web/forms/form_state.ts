@@ -1,16 +1,19 @@
 import { escape } from "@std/html";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type TimeZone, UTC } from "../../_internal/time_zone.ts";
 import { SafeContent, safeHtml } from "../template/safe_content.ts";
+import { SELECT_END } from "../template/select_end.ts";
 import { isTimeInput, timeInputText } from "../template/time_inputs.ts";
 import { BOOLEANS } from "./_scalars.ts";
-import { isIndex, keysOf, SHOWN_FIELDS } from "./field_names.ts";
+import { type FieldNode, isIndex, keysOf, SHOWN_FIELDS } from "./field_names.ts";
 import { formatLocalTime, formatWithOffset, INSTANT, isRepeated, zoneNamed } from "./local_time.ts";
+import { type HintKind, hintName, type Hints } from "./stored_hints.ts";
 
 const RULES = { timeZone: "string", errors: "array" } as const;
 
 /**
- * Marks the values of a form as the texts that a client has sent.
+ * Marks the values of a form as the texts that a client has sent, and holds its fields.
  *
  * @internal
  */
@@ -57,6 +60,8 @@ export interface FieldAttributes {
   readonly name: string;
   /** Present if the field has an error. */
   readonly "aria-invalid"?: "true";
+  /** Makes the browser send a field that says what the text cannot, such as `""` rather than `null`. */
+  readonly dirname?: string;
 }
 
 /**
@@ -65,8 +70,8 @@ export interface FieldAttributes {
  * @category Validation
  */
 export interface InputAttributes<Type extends string> extends FieldAttributes {
-  /** The input's type. A time that `datetime-local` cannot hold makes it `text`. */
-  readonly type: Type | (Type extends "datetime-local" ? "text" : never);
+  /** The input's type. A time that `datetime-local` or `time` cannot hold makes it `text`. */
+  readonly type: Type | (Type extends "datetime-local" | "time" ? "text" : never);
   /** The text. A password and a file have none. */
   readonly value?: string;
   /** Present for a number, and for a time with seconds. A browser counts its steps from `value`. */
@@ -83,6 +88,17 @@ function toAttributes<Attributes extends object>(attributes: Attributes): Attrib
     .join(" ");
   const hidden = { kind: { value: "attribute" }, text: { value: text } };
   return Object.assign(Object.create(SafeContent.prototype, hidden), attributes);
+}
+
+function hiddenInput(name: string, value: string): string {
+  return `<input ${toAttributes({ name, type: "hidden", value })}>`;
+}
+
+/** Whether a stored text is a choice's decimal with more zeros at its end, as `"7.00"` is for `7`. */
+function isSameDecimal(text: string, choice: unknown): boolean {
+  // As texts, "1.1" and "1.10" may be two choices.
+  if (typeof choice === "string" && choice.includes(".")) return false;
+  return /^-?\d+\.\d+$/.test(text) && text.replace(/\.?0+$/, "") === String(choice);
 }
 
 /** Gives all spellings of a name the same text. */
@@ -140,6 +156,10 @@ export class FormState {
   readonly #errorAt = new Map<string, FieldError>();
   /** The paths of the inputs that were written as passwords. */
   readonly #passwords = new Set<string>();
+  /** The texts of the options that were written so far, by the name of their select. */
+  readonly #options = new Map<string, Set<string>>();
+  /** The lists whose stored items were written as hidden inputs. */
+  readonly #hintedLists = new Set<string>();
 
   /**
    * Makes the state of a form that shows `values`.
@@ -220,19 +240,24 @@ export class FormState {
   }
 
   /**
-   * Returns the attributes of a `<select>` or a `<textarea>`.
+   * Returns the attributes of a `<select>` or a `<textarea>`. In JSX, such a select gets an option for
+   * a stored value that none of its `option()`s has. A template needs `select()` for that.
    *
    * @example
    * ```ts
    * import { FormState } from "@groundwork/std/web";
    * import { assertEquals } from "@std/assert";
    *
-   * assertEquals({ ...new FormState().field("note") }, { name: "note" });
+   * assertEquals(new FormState().field("note").name, "note");
    * ```
    */
   field(name: string): FieldAttributes {
-    const isValid = this.error(name) === undefined;
-    return toAttributes(isValid ? { name } : { name, "aria-invalid": "true" as const });
+    const endSelect = (isMultiple: boolean) => this.#endSelect(name, isMultiple);
+    return toAttributes({
+      ...this.#control(name),
+      ...this.#textHint(name),
+      [SELECT_END]: endSelect,
+    });
   }
 
   /**
@@ -257,29 +282,41 @@ export class FormState {
     choice?: string | number | bigint | boolean,
   ): InputAttributes<NoInfer<Type>> {
     if (type === "password") this.#passwords.add(pathOf(name));
-    const common = { ...this.field(name), type };
+    const common = { ...this.#control(name), type };
 
-    if (type === "password" || type === "file") return toAttributes(common);
-    const repeated = type === "datetime-local" ? this.#repeatedTimeAt(name) : undefined;
-    if (repeated !== undefined) {
-      return toAttributes({ ...common, type: "text", value: repeated }) as InputAttributes<Type>;
+    if (type === "file") return toAttributes(common);
+    if (type === "password") return toAttributes({ ...common, ...this.#textHint(name) });
+    const exact = this.#exactTimeAt(name, type);
+    if (exact !== undefined) {
+      return toAttributes({ ...common, type: "text", value: exact }) as InputAttributes<Type>;
     }
 
     if (type !== "checkbox" && type !== "radio") {
       const value = this.#inputText(name, type);
       const hasSeconds = isTimeInput(type) && /:\d\d:/.test(value);
       const isFine = type === "number" || hasSeconds;
-      return toAttributes({ ...common, value, ...isFine && { step: "any" as const } });
+      return toAttributes({
+        ...common,
+        ...this.#textHint(name),
+        value,
+        ...isFine && { step: "any" as const },
+      });
     }
-    const checked = choice === undefined
-      ? BOOLEANS.get(textOf(this.#listAt(name).at(-1))) === true
-      : this.#isChosen(name, choice);
-    return toAttributes({ ...common, value: String(choice ?? true), checked });
+    if (choice === undefined) {
+      const checked = BOOLEANS.get(textOf(this.#listAt(name).at(-1))) === true;
+      return toAttributes({ ...common, value: "true", checked });
+    }
+
+    // A list keeps its order by the stored texts of its items.
+    const chosen = this.#findChosen(name, choice);
+    const value = type === "checkbox" ? chosen ?? String(choice) : String(choice);
+    return toAttributes({ ...common, value, checked: chosen !== undefined });
   }
 
   /**
-   * Returns the HTML of a checkbox, for a boolean or for one `choice` of a list. A hidden input comes
-   * with it, by which `validate()` tells an unchecked box from one that the form does not have.
+   * Returns the HTML of a checkbox, for a boolean or for one `choice` of a list. Hidden inputs come
+   * with it, by which `validate()` tells an unchecked box from one that the form does not have. They
+   * also keep a stored `null`, a list's order, and its items that have no box.
    *
    * @example
    * ```ts
@@ -291,8 +328,41 @@ export class FormState {
    * ```
    */
   checkbox(name: string, choice?: string | number | bigint): SafeContent {
-    const marker = toAttributes({ name: SHOWN_FIELDS, type: "hidden", value: name });
-    return safeHtml(`<input ${marker}><input ${this.input(name, "checkbox", choice)}>`);
+    const box = this.input(name, "checkbox", choice);
+    let hidden = this.#writeBoxHints(name, choice !== undefined && !this.#hintedLists.has(name));
+    if (choice !== undefined) {
+      this.#hintedLists.add(name);
+      const isStored = this.#storedItems(name).includes(box.value!);
+      if (isStored) hidden += hiddenInput(hintName("choice", name), box.value!);
+    }
+    return safeHtml(`${hidden}<input ${box}>`);
+  }
+
+  /**
+   * Returns the HTML of a `<select>`, with an option for each choice: a value, or a value and its label.
+   * A stored value that is not among them gets an option too.
+   *
+   * @example
+   * ```ts
+   * import { FormState } from "@groundwork/std/web";
+   * import { assertStringIncludes } from "@std/assert";
+   *
+   * const select = new FormState({ rate: "16.00" }).select("rate", [[19, "Full"], [7, "Reduced"]]);
+   * assertStringIncludes(select.text, '<option value="16.00" selected>16.00</option>');
+   * ```
+   */
+  select(
+    name: string,
+    choices: Iterable<
+      string | number | bigint | boolean | readonly [string | number | bigint | boolean, string]
+    >,
+  ): SafeContent {
+    const options = Array.from(choices, (choice) => {
+      const [value, label] = typeof choice === "object" ? choice : [choice, String(choice)];
+      return `<option ${this.option(name, value)}>${escape(label)}</option>`;
+    });
+    const end = this.#endSelect(name, false);
+    return safeHtml(`<select ${toAttributes(this.#control(name))}>${options.join("")}${end}`);
   }
 
   /**
@@ -310,7 +380,9 @@ export class FormState {
     name: string,
     choice: string | number | bigint | boolean,
   ): { readonly value: string; readonly selected: boolean } {
-    return toAttributes({ value: String(choice), selected: this.#isChosen(name, choice) });
+    const chosen = this.#findChosen(name, choice);
+    getOrInsert(this.#options, name, () => new Set()).add(chosen ?? String(choice));
+    return toAttributes({ value: String(choice), selected: chosen !== undefined });
   }
 
   /**
@@ -333,7 +405,7 @@ export class FormState {
 
     // The blank rows of a refused form are its spare ones, or each refusal would add more.
     const isBlank = (value: unknown): boolean =>
-      value === "" || value === "false" ||
+      value === undefined || value === "" || value === "false" ||
       (typeof value === "object" && value !== null && textOf(value) === "" &&
         Object.values(value).every(isBlank));
     const blankCount = rows.length - 1 - rows.findLastIndex(([, row]) => !isBlank(row));
@@ -383,14 +455,92 @@ export class FormState {
     );
   }
 
-  #isChosen(name: string, choice: unknown): boolean {
-    return this.#listAt(name).some((value) => textOf(value) === String(choice));
+  #control(name: string): FieldAttributes {
+    return this.error(name) === undefined ? { name } : { name, "aria-invalid": "true" };
   }
 
-  /** A local time that occurs twice is read as the earlier one, so the later needs its offset. */
-  #repeatedTimeAt(name: string): string | undefined {
-    const instantMs = instantMsOf(this.#singleAt(name)) ?? NaN;
-    if (this.#zone === undefined || Number.isNaN(instantMs)) return undefined;
+  /** Returns the text of the value that is this choice, if there is one. */
+  #findChosen(name: string, choice: unknown): string | undefined {
+    return this.#listAt(name).map(textOf)
+      .find((text) => text === String(choice) || isSameDecimal(text, choice));
+  }
+
+  /** Returns the hints that a refused form came with, or `undefined` for a stored record. */
+  #sentHints(name: string): Hints | undefined {
+    const root = (this.#values as { [AS_SENT]?: FieldNode })[AS_SENT];
+    return root && (root.find(keysOf(name))?.hints ?? new Map());
+  }
+
+  /** Returns the attribute that keeps a stored text which a control would send in another way. */
+  #textHint(name: string): { dirname?: string } {
+    const value = this.#at(name);
+    const kinds: [HintKind, boolean][] = [
+      ["secret", this.#isPassword(name) && value !== undefined],
+      ["empty", value === ""],
+      ["crlf", typeof value === "string" && value.includes("\r\n")],
+    ];
+    const sent = this.#sentHints(name);
+    const found = kinds.find(([kind, applies]) => sent?.has(kind) ?? applies);
+    return found ? { dirname: hintName(found[0], name) } : {};
+  }
+
+  #storedItems(name: string): string[] {
+    const sent = this.#sentHints(name);
+    if (sent !== undefined) return sent.get("item") ?? [];
+
+    const list = this.#at(name);
+    return Array.isArray(list) && !list.some(hasParts) ? list.map(textOf) : [];
+  }
+
+  /** Returns the hidden inputs of a control that sends nothing if nothing is chosen. */
+  #writeBoxHints(name: string, hasItems: boolean): string {
+    const isNull = this.#sentHints(name)?.has("null") ?? this.#at(name) === null;
+    const items = hasItems ? this.#storedItems(name) : [];
+    return hiddenInput(SHOWN_FIELDS, name) +
+      (isNull ? hiddenInput(hintName("null", name), "") : "") +
+      items.map((item) => hiddenInput(hintName("item", name), item)).join("");
+  }
+
+  /** Returns the options for the values that a select lacks, its end tag, and its hidden inputs. */
+  #endSelect(name: string, isMultiple: boolean): string {
+    const listed = this.#options.get(name);
+    // The page has written these options in its own way.
+    if (listed === undefined) return "</select>";
+    this.#options.delete(name);
+
+    const value = this.#at(name);
+    const values = value === undefined || (isMultiple && value === null) ? [] : this.#listAt(name);
+    const options = values.map(textOf).filter((text) => !listed.has(text))
+      .map((text) =>
+        `<option ${toAttributes({ value: text, selected: true })}>${escape(text)}</option>`
+      );
+
+    let hidden = "";
+    const { dirname } = this.#textHint(name);
+    if (isMultiple) {
+      const choices = this.#storedItems(name).map((item) =>
+        hiddenInput(hintName("choice", name), item)
+      );
+      hidden = this.#writeBoxHints(name, true) + choices.join("");
+    } else if (value === undefined && keysOf(name).length > 1) {
+      hidden = hiddenInput(hintName("preset", name), [...listed][0]!);
+    } else if (dirname !== undefined) hidden = hiddenInput(dirname, "");
+    return `${options.join("")}</select>${hidden}`;
+  }
+
+  /**
+   * Returns the text of a time that its input would change: one with microseconds, a time of day with
+   * an offset, or the later of two instants with the same local time.
+   */
+  #exactTimeAt(name: string, type: string): string | undefined {
+    if (type !== "datetime-local" && type !== "time") return undefined;
+
+    const value = this.#singleAt(name);
+    const text = textOf(value);
+    if (/\.\d{3}0*[1-9]|^\d\d:[\d:.]+[Z+-]/.test(text)) return text;
+
+    const instantMs = instantMsOf(value) ?? NaN;
+    if (type === "time" || this.#zone === undefined || Number.isNaN(instantMs)) return undefined;
     return isRepeated(instantMs, this.#zone) ? formatWithOffset(instantMs, this.#zone) : undefined;
   }
 

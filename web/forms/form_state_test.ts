@@ -130,3 +130,44 @@ Deno.test("`FormState.rows()` counts a row with only a hidden `false` as a spare
   const { form } = await refuse(new URLSearchParams("pin=x&lines[0][qty]=&lines[0][gift]=false"));
   assertEquals(form.rows("lines", 1), ["lines[0]"]);
 });
+
+Deno.test("`FormState` chooses a decimal by its value, and a code by its text", () => {
+  const cases = [
+    { stored: "7.00", choice: 7, isChosen: true },
+    { stored: "7.00", choice: "7", isChosen: true },
+    { stored: "7.50", choice: 7.5, isChosen: true },
+    { stored: "70", choice: 7, isChosen: false },
+    { stored: "007", choice: "7", isChosen: false },
+    { stored: "1.10", choice: "1.1", isChosen: false },
+  ];
+  for (const { stored, choice, isChosen } of cases) {
+    const form = new FormState({ a: stored });
+    assertEquals(form.option("a", choice).selected, isChosen, stored);
+    assertEquals(form.input("a", "radio", choice).checked, isChosen, stored);
+  }
+});
+
+Deno.test("`FormState.select()` keeps an unlisted value, and names a spare row's preset", () => {
+  const templates = new TemplateSet();
+  templates.add("page", `{{.form.select .name .rates}}`);
+  const form = new FormState({ l: [{ rate: 16 }] });
+  const render = (name) => templates.render("page", { form, name, rates: [[19, "Full"]] });
+
+  assertEquals(
+    render("l[0][rate]"),
+    '<select name="l[0][rate]"><option value="19">Full</option>' +
+      '<option value="16" selected>16</option></select>',
+  );
+  assertEquals(
+    render("l[1][rate]"),
+    '<select name="l[1][rate]"><option value="19">Full</option></select>' +
+      '<input name="_stored:preset:l[1][rate]" type="hidden" value="19">',
+  );
+});
+
+Deno.test("a refused form keeps its hints, and its spare row stays one", async () => {
+  const spare = "lines[0][qty]=&lines[0][rate]=19&_stored:preset:lines[0][rate]=19";
+  const { form } = await refuse(new URLSearchParams(`pin=x&a=&_stored:empty:a=ltr&b=&${spare}`));
+  assertEquals([form.input("a").dirname, form.input("b").dirname], ["_stored:empty:a", undefined]);
+  assertEquals(form.rows("lines", 1), ["lines[0]"]);
+});

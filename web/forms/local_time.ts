@@ -32,11 +32,14 @@ export function isRepeated(instantMs: number, zone: TimeZone): boolean {
   return toInstant(instantMs + zone.offsetAt(instantMs), zone) !== instantMs;
 }
 
+/** Writes an offset, as in `+01:00`. */
+export function formatOffset(offsetMs: number): string {
+  return (offsetMs < 0 ? "-" : "+") + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+}
+
 /** Writes an instant as its local time with the zone's offset, as in `2027-10-31T02:30+01:00`. */
 export function formatWithOffset(instantMs: number, zone: TimeZone): string {
-  const offsetMs = zone.offsetAt(instantMs);
-  const offset = new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
-  return `${formatLocalTime(instantMs, zone)}${offsetMs < 0 ? "-" : "+"}${offset}`;
+  return formatLocalTime(instantMs, zone) + formatOffset(zone.offsetAt(instantMs));
 }
 
 /** Writes an instant as a `datetime-local` input takes it, without seconds that are zero. */

@@ -2,7 +2,7 @@
 import { isUnsafe } from "../../_internal/exact_integer.ts";
 import { setMember } from "../../_internal/records.ts";
 import type { SchemaIssue, SchemaResult } from "../../_internal/standard_schema.ts";
-import { ANY, has, type Input } from "./_shape.ts";
+import { ANY, has, type Input } from "../validation/input_shape.ts";
 
 export const TOO_LARGE = "is too large to keep its digits";
 

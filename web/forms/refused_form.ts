@@ -10,6 +10,9 @@ export interface Complaint {
   readonly message: string;
 }
 
+/** Returns the program's own words for a field's message. */
+export type Translate = (message: string, path: string) => string;
+
 /** The members of the ORM's `DatabaseError` that tell of a violated rule. */
 interface Violation {
   readonly code?: unknown;
@@ -24,7 +27,11 @@ const MESSAGES: ReadonlyMap<unknown, string> = new Map([
 ]);
 
 /** Returns a message for each field that has violated a rule of the database. There may be none. */
-export function violationsOf(error: unknown, form: Record<string, unknown>): Complaint[] {
+export function violationsOf(
+  error: unknown,
+  form: Record<string, unknown>,
+  translate: Translate,
+): Complaint[] {
   const { code, properties } = Object(error) as Violation;
   const message = MESSAGES.get(code);
   if (message === undefined || !Array.isArray(properties)) return [];
@@ -33,16 +40,19 @@ export function violationsOf(error: unknown, form: Record<string, unknown>): Com
   const inRows = (property: string) =>
     Object.entries(form)
       .filter(([, rows]) => Array.isArray(rows) && rows.some((row) => property in Object(row)))
-      .map(([name]) => ({ path: [name], message: `${property} ${message}` }));
+      .map(([name]) => ({ path: [name], message: translate(`${property} ${message}`, name) }));
   const own = properties.filter((property) => Object.hasOwn(form, property));
   return own.length > 0
-    ? own.map((property) => ({ path: [property], message }))
+    ? own.map((property) => ({ path: [property], message: translate(message, property) }))
     : properties.flatMap(inRows);
 }
 
 /** Returns the texts of a node. A file counts as an empty text, and so keeps its position. */
-function textsOf({ values, children }: FieldNode): unknown {
+function textsOf({ values, children, hints }: FieldNode): unknown {
   if (children === undefined) {
+    // A select that was left at its preset still has no value, so its row is still a spare one.
+    if (values.length === 0 || values[0] === hints?.get("preset")?.[0]) return undefined;
+
     const texts = values.map((value) => typeof value === "string" ? value : "");
     return texts.length === 1 ? texts[0] : texts;
   }
@@ -63,6 +73,6 @@ export function refusedForm(
     const [first = "", ...others] = read.sentKeys(path);
     return { name: first + others.map((key) => `[${key}]`).join(""), message };
   });
-  const values = Object.assign(textsOf(root) as object, { [AS_SENT]: true });
+  const values = Object.assign(textsOf(root) as object, { [AS_SENT]: root });
   return new FormState(values, { errors, timeZone });
 }

@@ -11,6 +11,7 @@ import {
   toText,
 } from "../template/escaping.ts";
 import { SafeContent } from "../template/safe_content.ts";
+import { SELECT_END, type SelectProps } from "../template/select_end.ts";
 import type { Attribute, TagNode, TemplateNode } from "./_parse_template.ts";
 import { attributesOf, planOf } from "./_plan.ts";
 import { contextIn, rawText } from "./_raw_text.ts";
@@ -149,6 +150,13 @@ class Writer {
     const tag = Tag.named(type);
     const startTag = tag.open(props);
     this.#html += startTag;
+    const endSelect = type === "select" && (props as SelectProps)[SELECT_END];
+    if (endSelect) {
+      const options = render(props["children"], depth);
+      const finish = (html: string) => html + endSelect(Boolean(props["multiple"]));
+      return this.#append(typeof options === "string" ? finish(options) : options.then(finish));
+    }
+
     if (tag.isRaw) {
       const context = contextIn(tag.element, startTag);
       const values = flatten(props["children"], context.content, depth);

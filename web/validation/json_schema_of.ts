@@ -10,12 +10,12 @@ const FILE = { type: "string", format: "binary" };
 const JSON_FORMS: Readonly<Record<string, Keywords>> = { date: DATE_TIME, bigint: DIGITS };
 
 interface ZodNode {
-  zodSchema: { _zod: { def: { type: string; catchall?: unknown }; bag?: { Class?: unknown } } };
+  zodSchema: { def?: { type: string; catchall?: unknown } };
   jsonSchema: Keywords;
 }
 
 interface ValibotNode {
-  valibotSchema: { type: string; class?: unknown };
+  valibotSchema: { type: string };
 }
 
 interface ValibotAction {
@@ -38,18 +38,30 @@ function describeAction(
   return isUnknown ? {} : jsonSchema;
 }
 
-function isUpload(kind: unknown): boolean {
+/** A schema of Valibot or zod that may take the instances of a class. */
+interface InstanceSchema {
+  type?: string;
+  class?: unknown;
+  /** `z.instanceof()` has its class nowhere else. */
+  _zod?: { bag?: { Class?: unknown } };
+}
+
+/** Whether a schema of Valibot or zod takes a file. */
+export function isUpload(schema: object): boolean {
+  const { type, class: given, _zod: internals } = schema as InstanceSchema;
+  return type === "file" || type === "blob" || isFileClass(given ?? internals?.bag?.Class);
+}
+
+function isFileClass(kind: unknown): boolean {
   return kind === File || kind === Blob;
 }
 
 /** Without these options, each library throws for a `Date`. */
-function libraryOptionsOf(vendor: string): Record<string, unknown> {
+function libraryOptionsOf(vendor: string, arkTypeFallback?: object): Record<string, unknown> {
   if (vendor === "valibot") {
     return {
-      overrideSchema: ({ valibotSchema: { type, class: kind } }: ValibotNode) =>
-        structuredClone(
-          type === "file" || type === "blob" || isUpload(kind) ? FILE : JSON_FORMS[type],
-        ),
+      overrideSchema: ({ valibotSchema }: ValibotNode) =>
+        structuredClone(isUpload(valibotSchema) ? FILE : JSON_FORMS[valibotSchema.type]),
     };
   }
 
@@ -58,7 +70,7 @@ function libraryOptionsOf(vendor: string): Record<string, unknown> {
       date: () => ({ ...DATE_TIME }),
       domain: ({ domain }: { domain: string }) => ({ ...JSON_FORMS[domain] }),
       proto: ({ base, proto }: { base: Keywords; proto: unknown }) =>
-        isUpload(proto) ? { ...FILE } : base,
+        isFileClass(proto) ? { ...FILE } : base,
       // The base would give the last items of a tuple the schema of those before them.
       arrayPostfix: ({ base, elements }: { base: Keywords; elements: Keywords[] }) => ({
         ...base,
@@ -70,13 +82,14 @@ function libraryOptionsOf(vendor: string): Record<string, unknown> {
         additionalProperties: { anyOf: [base.additionalProperties ?? [], value].flat() },
       }),
       default: ({ base }: { base: Keywords }) => base,
+      ...arkTypeFallback,
     };
     return { fallback };
   }
 
   const override = ({ zodSchema, jsonSchema }: ZodNode) => {
-    const { type, catchall } = zodSchema._zod.def;
-    Object.assign(jsonSchema, isUpload(zodSchema._zod.bag?.Class) ? FILE : JSON_FORMS[type]);
+    const { type = "", catchall } = zodSchema.def ?? {};
+    Object.assign(jsonSchema, isUpload(zodSchema) ? FILE : JSON_FORMS[type]);
     // zod closes only the output of a plain object, which would make two components of one schema.
     if (type === "object" && catchall === undefined) delete jsonSchema.additionalProperties;
   };
@@ -90,9 +103,10 @@ function libraryOptionsOf(vendor: string): Record<string, unknown> {
 export function jsonSchemaOf(
   schema: StandardSchema,
   side: "input" | "output",
+  arkTypeFallback?: object,
 ): Keywords | undefined {
   const { vendor, jsonSchema } = schema["~standard"];
-  const libraryOptions = libraryOptionsOf(vendor);
+  const libraryOptions = libraryOptionsOf(vendor, arkTypeFallback);
   if (vendor === "valibot") {
     libraryOptions.overrideAction = (action: ValibotAction) => describeAction(action, side);
   }

@@ -17,7 +17,13 @@ import { DeclaredResponses } from "./_responses.ts";
 import { FieldReader, type ReadFields } from "../forms/field_reader.ts";
 import type { FormOptions } from "../forms/form_options.ts";
 import { zoneNamed } from "../forms/local_time.ts";
-import { type Complaint, refusedForm, violationsOf } from "../forms/refused_form.ts";
+import { placeParsedTimes } from "../forms/parsed_times.ts";
+import {
+  type Complaint,
+  refusedForm,
+  type Translate,
+  violationsOf,
+} from "../forms/refused_form.ts";
 import { type Field, fieldsOf } from "../request/body_readers.ts";
 import { queryFields } from "../request/charset.ts";
 import { mayBeOptional } from "./optional_body.ts";
@@ -44,6 +50,8 @@ const RULES: OptionRules<RouteDescription & FormOptions> = {
   omitEmpty: "boolean",
   timeZone: either("string", "function"),
   onInvalid: "function",
+  checkboxes: "strings",
+  translate: "function",
   summary: "string",
   description: "string",
   operationId: "string",
@@ -195,6 +203,9 @@ export class ValidationError extends HttpError {
 /** The most issues reported for one part: a long array can have one for each element. */
 const MAX_ISSUES = 100;
 
+/** The most issues of a form that is shown again, in which a field without a message looks right. */
+const MAX_SHOWN_ISSUES = 10_000;
+
 type Parts = Record<string, unknown>;
 
 type Part = keyof RequestValidators;
@@ -298,7 +309,7 @@ function withSpellings(headers: readonly Field[], names: readonly string[]): Fie
 }
 
 function hasLongDigits([, value]: Field): boolean {
-  return typeof value === "string" && /\d{16}/.test(value);
+  return typeof value === "string" && value.length >= 16 && /\d{16}/.test(value);
 }
 
 /** Adds the fields that could not be read. The schema's issues for those would only mislead. */
@@ -321,10 +332,19 @@ interface SentForm {
 }
 
 /** Returns the messages for an error, or none if correcting the form would not mend it. */
-function complaintsOf(error: unknown, { part, read }: SentForm): Complaint[] {
-  if (!(error instanceof ValidationError)) return violationsOf(error, read.value);
+function complaintsOf(error: unknown, { part, read }: SentForm, translate: Translate): Complaint[] {
+  if (!(error instanceof ValidationError)) return violationsOf(error, read.value, translate);
   if (error.issues.some((issue) => issue.in !== part)) return [];
   return error.issues.map(({ path, message }) => ({ path: path.split("."), message }));
+}
+
+/** Effect converts no text by itself, so it would refuse every number and box of a form. */
+function checkFormSchema(validator: Validator | undefined): void {
+  const standard = validator && "~standard" in validator ? validator["~standard"] : undefined;
+  if (standard?.vendor !== "effect" || standard.jsonSchema !== undefined) return;
+  throw new TypeError(
+    "Cannot read a form by a schema without JSON Schema: wrap it in Schema.toStandardJSONSchemaV1()",
+  );
 }
 
 function isStrictRoute({ responses, strict }: RouteDescription): boolean {
@@ -378,7 +398,7 @@ function isStrictRoute({ responses, strict }: RouteDescription): boolean {
  *
  * @throws {TypeError} If a request part is unknown or has no validator, if `strict` has no
  * `responses`, if a response schema cannot keep undeclared or `writeOnly` values from being
- * sent, if `onInvalid` has no form or query, or if the time zone is unknown.
+ * sent, if `onInvalid` has no form or query, if a form's schema of Effect has no JSON Schema, or if the time zone is unknown.
  *
  * @category Start here
  */
@@ -442,7 +462,8 @@ export function validate(
   const headerNames = capitalizedNames(description.headers);
   const readers = new Map(entries.map(([part, validator]) => [part, new FieldReader(validator)]));
 
-  const { timeZone, onInvalid } = description;
+  checkFormSchema(description.form);
+  const { timeZone, onInvalid, checkboxes, translate } = description;
   if (typeof timeZone === "string") zoneNamed(timeZone);
   const shownPart = readers.has("form") ? "form" : "query";
   if (onInvalid !== undefined && !readers.has(shownPart)) {
@@ -452,12 +473,15 @@ export function validate(
   const run = async (c: Context, zoneName?: string, onForm?: (form: SentForm) => void) => {
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
+    const zone = zoneName === undefined ? undefined : zoneNamed(zoneName);
     for (const [part, validator] of entries) {
       const reader = readers.get(part)!;
       let result = await read(part, validator, reader, c);
       if (result.issues === undefined && part === "json") {
         const json = result.value;
-        result = await check(part, validator, reader.reviveJson(json));
+        const revived = reader.reviveJson(json, zone);
+        result = await check(part, validator, revived);
+        if ("~standard" in validator) result = placeParsedTimes(revived, result, zone);
         if (mayHaveLongInteger(json)) result = refuseRounded(json, result);
       } else if (result.issues === undefined) {
         const sent = result.value as readonly Field[];
@@ -466,10 +490,14 @@ export function validate(
         const read = await reader.read(fields, {
           isForm: part === "form",
           omitEmpty: omitEmpty && (part === "form" || part === "query"),
-          zone: zoneName === undefined ? undefined : zoneNamed(zoneName),
+          zone,
+          checkboxes: part === "form" ? checkboxes : undefined,
         });
         if (part === shownPart) onForm?.({ part, fields, read });
-        result = await check(part, validator, read.value);
+        const runSchema = () => check(part, read.schema ?? validator, read.value);
+        result = await runSchema();
+        if (result.issues && read.omitRefused(result.issues)) result = await runSchema();
+        if ("~standard" in validator) result = placeParsedTimes(read.value, result, zone);
         if (fields.some(hasLongDigits)) result = refuseRounded(read.value, result);
         result = withUnread(result, read);
       }
@@ -478,8 +506,14 @@ export function validate(
         continue;
       }
       if (result.issues.length === 0) issues.push({ in: part, path: "", message: "invalid" });
-      for (const original of [...result.issues].slice(0, MAX_ISSUES)) {
-        const issue = { in: part, path: describePath(original.path), message: original.message };
+      const maxIssues = onInvalid && part === shownPart ? MAX_SHOWN_ISSUES : MAX_ISSUES;
+      for (const original of [...result.issues].slice(0, maxIssues)) {
+        const path = describePath(original.path);
+        const issue = {
+          in: part,
+          path,
+          message: translate?.(original.message, path, c) ?? original.message,
+        };
         issues.push(Object.defineProperty(issue, "original", { value: original }));
       }
     }
@@ -495,7 +529,9 @@ export function validate(
     try {
       return await run(c, zoneName, (form) => sent = form);
     } catch (error) {
-      const complaints = onInvalid && sent ? complaintsOf(error, sent) : [];
+      const complaints = onInvalid && sent
+        ? complaintsOf(error, sent, (message, path) => translate?.(message, path, c) ?? message)
+        : [];
       if (complaints.length === 0) throw error;
 
       c.status(422);

@@ -1,5 +1,11 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
+import { type } from "npm:arktype@3.0.7";
+import * as Schema from "npm:effect@4.2.3/Schema";
+import * as v from "npm:valibot@1.6.0";
+import * as yup from "npm:yup@1.7.1";
+import * as mini from "npm:zod@4.6.7/mini";
+import { z as z3 } from "npm:zod@4.6.7/v3";
 import { z } from "npm:zod@4.6.7";
 import { App, validate } from "../mod.ts";
 import { openApi } from "../openapi.ts";
@@ -42,7 +48,10 @@ Deno.test("A schema runs once, and gets an empty input only if it takes text or 
     await emptyInput(true, ifChosen),
     [await emptyInput(true, counted), runs],
   ];
-  assertEquals(actual, ["undefined", "undefined", "undefined", 400, "undefined", ["object", 1]]);
+  assertEquals(actual, ["undefined", "undefined", "undefined", "undefined", "undefined", [
+    "object",
+    1,
+  ]]);
 });
 
 Deno.test("An empty input passes for neither a number nor a file", async () => {
@@ -75,4 +84,98 @@ Deno.test("An empty input is absent if it is piped into an optional format", asy
     await piped(z.string()),
     await emptyInput(false, filled.optional()),
   ], ["undefined", "undefined", "string", "string", "string"]);
+});
+
+/** Returns the JSON of what a handler gets for a form, a query or a JSON text, or the status. */
+async function receive(route, text) {
+  const handler = validate(route, (c, { form, query, json }) => c.json(form ?? query ?? json));
+  const init = { method: "POST", body: route.json ? text : new URLSearchParams(text) };
+  const response = await new App().post("/", handler).request(
+    route.query ? `/?${text}` : "/",
+    init,
+  );
+  return response.ok ? await response.json() : response.status;
+}
+
+const toStandard = (fields) => Schema.toStandardSchemaV1(Schema.Struct(fields));
+const effect = (fields) => Schema.toStandardJSONSchemaV1(toStandard(fields));
+
+Deno.test("An empty input is absent wherever an optional field would refuse it", async () => {
+  const schemas = {
+    "zod's length()": z.object({ a: z.string().length(5).optional() }),
+    "zod's refine()": z.object({ a: z.string().refine((text) => text !== "").optional() }),
+    "zod's coercion": z.object({ a: z.string().pipe(z.coerce.number()).optional() }),
+    "zod/mini": mini.object({ a: mini.optional(mini.string().check(mini.minLength(3))) }),
+    "zod 3": z3.object({ a: z3.string().min(3).optional() }),
+    "Valibot's minLength()": v.object({ a: v.optional(v.pipe(v.string(), v.minLength(3))) }),
+    "Valibot's toNumber()": v.object({ a: v.optional(v.pipe(v.string(), v.toNumber())) }),
+    "ArkType's URL": type({ "a?": "string.url" }),
+    "ArkType's date": type({ "a?": "string.date" }),
+  };
+  for (const [name, schema] of Object.entries(schemas)) {
+    assertEquals(await receive({ form: schema }, "a="), {}, name);
+    assertEquals(await receive({ query: schema }, "a="), {}, name);
+  }
+
+  const form = z.object({ nick: z.string().min(3).optional(), bio: z.string().optional() });
+  assertEquals(await receive({ form }, "nick=&bio="), { bio: "" });
+  assertEquals(await receive({ form: z.object({ a: z.coerce.number() }) }, "a=+"), 400);
+});
+
+Deno.test("`omitEmpty` wins over `null`, unless the field is required", async () => {
+  const schema = z.object({ a: z.string().nullish(), b: z.string().nullable() });
+  for (const part of ["form", "query"]) {
+    assertEquals(await receive({ [part]: schema, omitEmpty: true }, "a=&b="), { b: null });
+  }
+});
+
+Deno.test("A time without an offset is read in `timeZone` or refused, whoever parses it", async () => {
+  const schemas = {
+    "zod's coercion": z.object({ at: z.coerce.date() }),
+    "zod's transform": z.object({ at: z.string().transform((text) => new Date(text)) }),
+    Valibot: v.object({ at: v.pipe(v.string(), v.isoDateTime(), v.toDate()) }),
+    "ArkType's ISO parser": type({ at: "string.date.iso.parse" }),
+    "ArkType's parser": type({ at: "string.date.parse" }),
+    Effect: effect({ at: Schema.DateFromString }),
+    Yup: yup.object({ at: yup.date() }),
+  };
+  const bodies = { form: "at=2027-07-01T12:00", json: '{"at":"2027-07-01T12:00"}' };
+  for (const [name, schema] of Object.entries(schemas)) {
+    for (const [part, body] of Object.entries(bodies)) {
+      const placed = await receive({ [part]: schema, timeZone: "Europe/Berlin" }, body);
+      assertEquals(placed, { at: "2027-07-01T10:00:00.000Z" }, `${name}, ${part}`);
+      assertEquals(await receive({ [part]: schema }, body), 400, `${name}, ${part}`);
+    }
+  }
+});
+
+Deno.test("A box can be unchecked in Effect and Yup, and Effect needs its JSON Schema", async () => {
+  const schemas = [
+    effect({ a: Schema.optional(Schema.Boolean) }),
+    yup.object({ a: yup.boolean().default(true) }),
+  ];
+  for (const form of schemas) {
+    assertEquals(await receive({ form }, "_fields=a"), { a: false });
+    assertEquals(await receive({ form, checkboxes: ["a"] }, ""), { a: false });
+  }
+
+  const form = toStandard({ a: Schema.Number });
+  assertThrows(() => validate({ form }, () => {}), TypeError, "toStandardJSONSchemaV1");
+});
+
+Deno.test("A control that sends nothing is read in a record, a union and a radio group", async () => {
+  const days = z.enum(["mon", "tue"]);
+  const gift = z.discriminatedUnion("isGift", [
+    z.object({ isGift: z.literal(true), to: z.string() }),
+    z.object({ isGift: z.literal(false), hasBill: z.boolean() }),
+  ]);
+  const cases = [
+    [z.record(days, z.boolean()), "mon=on", { mon: true, tue: false }],
+    [z.partialRecord(days, z.boolean()), "mon=on", { mon: true }],
+    [gift, "", { isGift: false, hasBill: false }],
+    [z.object({ day: days.nullable() }), "", { day: null }],
+    [z.object({ note: z.string().nullable() }), "", 400],
+    [z.object({ size: z.number().default(5) }).partial(), "", {}],
+  ];
+  for (const [form, body, expected] of cases) assertEquals(await receive({ form }, body), expected);
 });

@@ -151,7 +151,10 @@ Deno.test("An unchecked box is false in every library, also if its default is tr
     type({ a: "boolean = true", "b?": "boolean" }),
   ];
   for (const form of schemas) {
-    const app = new App().post("/", validate({ form }, (c, { form }) => c.json(form)));
+    const app = new App().post(
+      "/",
+      validate({ form, checkboxes: ["a"] }, (c, { form }) => c.json(form)),
+    );
     const response = await app.request("/", { method: "POST", body: new URLSearchParams() });
     assertEquals(await response.json(), { a: false }, form["~standard"].vendor);
   }
@@ -184,9 +187,9 @@ Deno.test("A box can be unchecked through wrappers, and as a `stringbool()`", as
   ];
   for (const [index, a] of boxes.entries()) {
     const form = z.object({ a });
-    assertEquals(await received({ form }, ""), { a: false }, `box ${index}`);
+    assertEquals(await received({ form, checkboxes: ["a"] }, ""), { a: false }, `box ${index}`);
     assertEquals(await received({ form }, "_fields=a"), { a: false }, `box ${index}`);
-    assertEquals(await received({ form }, "a=on"), { a: true }, `box ${index}`);
+    assertEquals(await received({ form, checkboxes: ["a"] }, "a=on"), { a: true }, `box ${index}`);
     assertEquals(await received({ form }, "a=false&a=on"), { a: true }, `box ${index}`);
   }
   assertEquals(await received({ form: z.object({ a: z.stringbool().optional() }) }, ""), {});
@@ -220,7 +223,9 @@ Deno.test("A group's default does not check its boxes again", async () => {
     v.object({ g: v.optional(v.object({ a: v.boolean() }), { a: true }) }),
     type({ g: type({ a: "boolean" }).default(() => ({ a: true })) }),
   ];
-  for (const form of schemas) assertEquals(await received({ form }, ""), { g: { a: false } });
+  for (const form of schemas) {
+    assertEquals(await received({ form }, "_fields=g[a]"), { g: { a: false } });
+  }
 });
 
 Deno.test("A 64-bit id in a request keeps its digits, or gets a 400", async () => {

@@ -158,12 +158,6 @@ export const cases = [
     task: "Keep the default of a field that a form lacks",
     ...withForm({ name: z.string(), isActive: z.boolean().default(true) }, "name=Ada"),
     result: { name: "Ada", isActive: true },
-    difference: {
-      kind: "open",
-      reason:
-        "The field is read as an unchecked box, and becomes `false`. Leave it out of the form's schema.",
-      result: { name: "Ada", isActive: false },
-    },
   },
   {
     task: "Leave a form's number empty",

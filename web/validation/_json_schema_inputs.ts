@@ -1,7 +1,17 @@
 /** Finds the shape of a JSON Schema. */
 import { type Keywords, resolveLocalReference } from "../../_internal/declared_properties.ts";
 import { isRecord } from "../../_internal/records.ts";
-import { ANY, type Input, intersect, lazyShape, literal, type ScalarType } from "./_shape.ts";
+import { ANY, type Input, intersect, lazyShape, literal, type ScalarType } from "./input_shape.ts";
+
+/** The keyword by which a conversion names a type that JSON lacks. */
+export const EXACT_TYPE = "x-exact-type";
+
+/** The whole JSON Schema. */
+interface Source {
+  readonly root: Keywords;
+  /** Whether the format `date-time` requires an offset. */
+  readonly hasInstants: boolean;
+}
 
 /** The ORM describes its decimals and bigints as strings whose pattern begins with a sign. */
 const SIGNED_NUMBER = "^-?";
@@ -15,14 +25,16 @@ function takesEmpty(pattern: unknown): boolean {
   }
 }
 
-function stringType({ format, pattern, contentEncoding }: Keywords): ScalarType {
+function stringType(schema: Keywords, { hasInstants }: Source): ScalarType {
+  const { format, pattern, contentEncoding, minLength = 0 } = schema;
   if (format === "binary") return "file";
-  if (format === "date-time") return "instant";
+  if (format === "date-time" && hasInstants) return "instant";
+  if (format === "time") return "time";
   if (contentEncoding === "base64") return "base64";
   if (String(pattern).startsWith(SIGNED_NUMBER)) return "decimal";
 
   const hasFormat = format !== undefined && format !== "password";
-  return hasFormat || !takesEmpty(pattern) ? "formatted" : "text";
+  return hasFormat || minLength !== 0 || !takesEmpty(pattern) ? "formatted" : "text";
 }
 
 function defaultOf(root: Keywords, schema: unknown): unknown {
@@ -34,17 +46,18 @@ function defaultOf(root: Keywords, schema: unknown): unknown {
   return isRecord(source) ? source["default"] : undefined;
 }
 
-function inputOfType(root: Keywords, schema: Keywords, type: unknown): Input {
-  const shapeOf = (inner: unknown) => lazyShape(() => jsonSchemaInputs(root, inner));
+function inputOfType(source: Source, schema: Keywords, type: unknown): Input {
+  const shapeOf = (inner: unknown) => lazyShape(() => jsonSchemaInputs(source, inner));
   switch (type) {
     case "object": {
       const { properties, required, additionalProperties: rest } = schema;
       const members = Object.entries(properties ?? {});
+      const names = new Set(required as string[] | undefined);
       return {
         type,
         members: new Map(members.map(([name, member]) => [name, shapeOf(member)])),
-        required: new Set(required as string[] | undefined),
-        defaultOf: (name) => defaultOf(root, (properties as Keywords | undefined)?.[name]),
+        required: () => names,
+        defaultOf: (name) => defaultOf(source.root, (properties as Keywords | undefined)?.[name]),
         rest: isRecord(rest) ? shapeOf(rest) : undefined,
       };
     }
@@ -55,7 +68,7 @@ function inputOfType(root: Keywords, schema: Keywords, type: unknown): Input {
       return { type, items: (tuple as unknown[]).map(shapeOf), rest: shapeOf(rest) };
     }
     case "string":
-      return { type: stringType(schema) };
+      return { type: stringType(schema, source) };
     case "integer":
     case "number":
       return { type: "number" };
@@ -64,27 +77,29 @@ function inputOfType(root: Keywords, schema: Keywords, type: unknown): Input {
   }
 }
 
-function ownInputs(root: Keywords, schema: Keywords): readonly Input[] {
+function ownInputs(source: Source, schema: Keywords): readonly Input[] {
+  const exact = schema[EXACT_TYPE];
+  if (exact === "date" || exact === "bigint" || exact === "undefined") return [{ type: exact }];
   if ("const" in schema) return [literal(schema["const"])];
   if (Array.isArray(schema["enum"])) return schema["enum"].map(literal);
 
   const isObject = "properties" in schema || "required" in schema;
   const type = schema["type"] ?? (isObject ? "object" : "items" in schema ? "array" : "any");
-  return [type].flat().map((name) => inputOfType(root, schema, name));
+  return [type].flat().map((name) => inputOfType(source, schema, name));
 }
 
-/** Returns the inputs of a part of `root`. `outer` has the schemas that apply to the same value. */
+/** Returns the inputs of a part of a JSON Schema. `outer` has the schemas that apply to the same value. */
 export function jsonSchemaInputs(
-  root: Keywords,
+  source: Source,
   schema: unknown,
   outer: readonly unknown[] = [],
 ): readonly Input[] {
   if (!isRecord(schema) || outer.includes(schema)) return ANY;
-  const inputsOf = (inner: unknown) => jsonSchemaInputs(root, inner, [...outer, schema]);
+  const inputsOf = (inner: unknown) => jsonSchemaInputs(source, inner, [...outer, schema]);
 
   const { $ref, allOf, anyOf, oneOf, then: ifTrue, else: ifFalse } = schema;
-  const lists = [ownInputs(root, schema)];
-  if (typeof $ref === "string") lists.push(inputsOf(resolveLocalReference(root, $ref)));
+  const lists = [ownInputs(source, schema)];
+  if (typeof $ref === "string") lists.push(inputsOf(resolveLocalReference(source.root, $ref)));
   if (Array.isArray(allOf)) lists.push(...allOf.map(inputsOf));
   for (const union of [anyOf, oneOf, (ifTrue ?? ifFalse) && [ifTrue, ifFalse]]) {
     if (Array.isArray(union)) lists.push(union.flatMap(inputsOf));

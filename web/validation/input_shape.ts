@@ -12,9 +12,10 @@ export type ScalarType =
   | "file"
   | "text"
   | "formatted"
-  // Strings that stand for a number, an instant and a file's content.
+  // Strings that stand for a number, an instant, a time with an offset and a file's content.
   | "decimal"
   | "instant"
+  | "time"
   | "base64"
   // The text of a whole value, which the other inputs describe.
   | "json";
@@ -22,7 +23,7 @@ export type ScalarType =
 export interface ObjectInput {
   readonly type: "object";
   readonly members: ReadonlyMap<string, Shape>;
-  readonly required: ReadonlySet<string>;
+  readonly required: () => ReadonlySet<string>;
   /** Returns the value that a member gets if it is absent. */
   readonly defaultOf: (name: string) => unknown;
   /** Whether a member is optional around its default, as after `partial()`. */
@@ -63,7 +64,10 @@ export function lazyShape(describe: Shape): Shape {
 }
 
 export function has(inputs: readonly Input[], type: Input["type"]): boolean {
-  return inputs.some((input) => input.type === type);
+  for (let index = 0; index < inputs.length; index++) {
+    if (inputs[index]!.type === type) return true;
+  }
+  return false;
 }
 
 export function takesEmptyText(inputs: readonly Input[]): boolean {
@@ -86,7 +90,10 @@ export function inputsAt(inputs: readonly Input[], keys: readonly string[]): rea
     return input.type === "array" ? input.rest : undefined;
   };
   return keys.reduce(
-    (outer, key) => [...new Set(outer.flatMap((input) => partOf(input, key)?.() ?? []))],
+    (outer, key) =>
+      outer.length === 1
+        ? partOf(outer[0]!, key)?.() ?? []
+        : [...new Set(outer.flatMap((input) => partOf(input, key)?.() ?? []))],
     inputs,
   );
 }
@@ -96,7 +103,15 @@ export function literal(value: unknown): Input {
   return value === undefined ? { type: "undefined" } : { type: "literal", value };
 }
 
-const STRINGS: readonly string[] = ["text", "formatted", "decimal", "instant", "base64", "file"];
+const STRINGS: readonly string[] = [
+  "text",
+  "formatted",
+  "decimal",
+  "instant",
+  "time",
+  "base64",
+  "file",
+];
 
 function bothShapes(a: Shape | undefined, b: Shape | undefined): Shape | undefined {
   return a && b ? lazyShape(() => intersect([a(), b()])) : a ?? b;
@@ -109,7 +124,7 @@ function both(a: Input, b: Input): Input[] {
   if (a.type === "object" && b.type === "object") {
     const members = new Map(a.members);
     for (const [name, shape] of b.members) members.set(name, bothShapes(members.get(name), shape)!);
-    const required = new Set([...a.required, ...b.required]);
+    const required = () => new Set([...a.required(), ...b.required()]);
     const defaultOf = (name: string) => a.defaultOf(name) ?? b.defaultOf(name);
     const isPartial = (name: string) => Boolean(a.isPartial?.(name) || b.isPartial?.(name));
     const isTransformed = a.isTransformed || b.isTransformed;
