@@ -202,6 +202,14 @@ Deno.test("`insertSchema()` reads a JSON body's local time in `timeZone`", async
   assertEquals(await response.json(), "2027-07-01T10:00:00.000Z");
 });
 
+Deno.test("a local time in a field's JSON text is read in `timeZone`", async () => {
+  const plans = table("plans", { meta: json().validatedBy(z.object({ at: z.coerce.date() })) });
+  const route = { form: orm.insertSchema(plans), timeZone: "Europe/Berlin" };
+  assertEquals(await submit(route, { meta: '{"at":"2027-07-01T12:00"}' }), {
+    meta: { at: "2027-07-01T10:00:00.000Z" },
+  });
+});
+
 Deno.test("`selectSchema()` sends a row or a list without the omitted columns", async () => {
   const users = table("users", { id: orm.bigint(), at: timestamp(), meta: json(), hash: text() });
   const User = orm.selectSchema(users, { omit: ["hash"] });

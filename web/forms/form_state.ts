@@ -523,7 +523,8 @@ export class FormState {
       );
       hidden = this.#writeBoxHints(name, true) + choices.join("");
     } else if (value === undefined && keysOf(name).length > 1) {
-      hidden = hiddenInput(hintName("preset", name), [...listed][0]!);
+      const [first] = listed;
+      if (first) hidden = hiddenInput(hintName("preset", name), first);
     } else if (dirname !== undefined) hidden = hiddenInput(dirname, "");
     return `${options.join("")}</select>${hidden}`;
   }

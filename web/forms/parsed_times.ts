@@ -7,6 +7,11 @@ import { parseLocalTime } from "./local_time.ts";
 /** Ends the search in an output that contains itself. */
 const MAX_DEPTH = 64;
 
+/** Whether a value has a colon where a local time has one. */
+function mayBeLocalTime(value: unknown): value is string {
+  return typeof value === "string" && value.length > 13 && value[13] === ":";
+}
+
 /** Reads each such time in `zone`, or replaces the result by an issue. */
 export function placeParsedTimes(
   input: unknown,
@@ -15,7 +20,7 @@ export function placeParsedTimes(
 ): SchemaResult<unknown> {
   if (result.issues !== undefined) return result;
   const issues: SchemaIssue[] = [];
-  const path: string[] = [];
+  const path: (string | number)[] = [];
 
   function place(text: string, date: Date): void {
     // Any other instant comes from a transform that knows the zone.
@@ -32,9 +37,9 @@ export function placeParsedTimes(
     if (typeof sent === "string" && made instanceof Date) return place(sent, made);
     if (typeof sent !== "object" || sent === null || path.length > MAX_DEPTH) return;
 
-    for (const key in sent) {
+    for (const key of Array.isArray(sent) ? sent.keys() : Object.keys(sent)) {
       const part = (sent as Record<string, unknown>)[key];
-      if (typeof part !== "object" && (typeof part !== "string" || part[13] !== ":")) continue;
+      if (typeof part !== "object" && !mayBeLocalTime(part)) continue;
       path.push(key);
       visit(part, (made as Record<string, unknown>)[key]);
       path.pop();

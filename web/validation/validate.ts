@@ -497,7 +497,12 @@ export function validate(
         const runSchema = () => check(part, read.schema ?? validator, read.value);
         result = await runSchema();
         if (result.issues && read.omitRefused(result.issues)) result = await runSchema();
-        if ("~standard" in validator) result = placeParsedTimes(read.value, result, zone);
+        const hasTime = fields.some(([, value]) =>
+          typeof value === "string" && value.includes(":")
+        );
+        if (hasTime && "~standard" in validator) {
+          result = placeParsedTimes(read.value, result, zone);
+        }
         if (fields.some(hasLongDigits)) result = refuseRounded(read.value, result);
         result = withUnread(result, read);
       }

@@ -2,6 +2,7 @@
 import { hashPassword, verifyPassword } from "@groundwork/web/password";
 
 export const NAME_PATTERN = "[a-z0-9_]{1,20}";
+export const NAME_RULE = "1 to 20 lower-case letters, digits or underscores";
 export const MIN_PASSWORD_LENGTH = 8;
 
 const NAME = new RegExp(`^${NAME_PATTERN}$`);

@@ -24,6 +24,19 @@ async function field(c: Pick<Context, "req">, name: string): Promise<string> {
   return typeof value === "string" ? value : "";
 }
 
+/** Runs `save` for the first request with a key. A double click sends the same form twice. */
+async function runOnce(kv: Deno.Kv, key: Deno.KvKey, save: () => Promise<void>): Promise<void> {
+  const claim = kv.atomic().check({ key, versionstamp: null }).set(key, true, { expireIn: 60_000 });
+  if (!(await claim.commit()).ok) return;
+
+  try {
+    await save();
+  } catch (error) {
+    await kv.delete(key);
+    throw error;
+  }
+}
+
 export function createApp(kv: Deno.Kv, db: Database, jobs: JobQueue) {
   const rooms = new WebSocketRooms();
   const announce = jobs.define("announce_message", {
@@ -39,7 +52,7 @@ export function createApp(kv: Deno.Kv, db: Database, jobs: JobQueue) {
   const attempts = rateLimit(new SlidingLog({ limit: 10, windowMs: 60_000 }));
   const app = new App()
     .use(csrf())
-    .use(bodyLimit({ maxBytes: 16_384 }))
+    .use(bodyLimit({ maxBytes: 65_536 }))
     .use(session<Login>({ store: kv }));
 
   app.get("/favicon.ico", (c) => c.body(null, 204));
@@ -70,7 +83,9 @@ export function createApp(kv: Deno.Kv, db: Database, jobs: JobQueue) {
       return c.text(`A message has 1 to ${MAX_MESSAGE_LENGTH} characters.`, 400);
     }
 
-    await addMessage(db, announce, c.get("session").get("user")!, body);
+    const user = c.get("session").get("user")!;
+    const token = (await field(c, "token")).slice(0, 36) || crypto.randomUUID();
+    await runOnce(kv, ["posted", user, token, body], () => addMessage(db, announce, user, body));
     return c.redirect("/", 303);
   });
 

@@ -119,3 +119,33 @@ Deno.test("a message reaches another user as text, until that user logs out", as
   assertEquals((await alan.send("/")).location, "/login");
   assertEquals((await ada.send("/")).status, 200);
 });
+
+Deno.test("any skill can be removed, and a long text gets its field's message", async () => {
+  await using board = await startBoard();
+  const ada = await new Visitor(board).signUp("ada");
+  const emptied = { "skills[0][name]": "", "skills[0][years]": "" };
+  const profile = {
+    nickname: "",
+    about: "",
+    ...emptied,
+    "skills[1][name]": "Go",
+    "skills[1][years]": "2",
+  };
+  assertEquals((await ada.send("/profile", profile)).location, "/");
+  assertStringIncludes(
+    (await ada.send("/profile")).text,
+    'name="skills[0][name]" type="text" value="Go"',
+  );
+
+  const long = await ada.send("/profile", { ...profile, about: "茶".repeat(1_900) });
+  assertEquals(long.status, 422);
+  assertStringIncludes((await new Visitor(board).send("/login")).text, 'title="1 to 20 lower-case');
+});
+
+Deno.test("a double click posts a message once", async () => {
+  await using board = await startBoard();
+  const ada = await new Visitor(board).signUp("ada");
+  const form = { body: "Only once", token: "a" };
+  await Promise.all([ada.send("/messages", form), ada.send("/messages", form)]);
+  assertEquals((await ada.send("/")).text.match(/Only once/g)?.length, 1);
+});

@@ -2,7 +2,7 @@
 import type { Database } from "@groundwork/orm";
 import { type Child, safeCss, safeJs } from "@groundwork/web/jsx";
 import type { FormState } from "@groundwork/web/middleware";
-import { MIN_PASSWORD_LENGTH, NAME_PATTERN } from "./accounts.ts";
+import { MIN_PASSWORD_LENGTH, NAME_PATTERN, NAME_RULE } from "./accounts.ts";
 import { latestMessages, MAX_MESSAGE_LENGTH, type Message } from "./messages.ts";
 
 const STYLE = safeCss(`
@@ -54,7 +54,7 @@ export function LoginPage({ name, problem }: { name?: string; problem?: string }
       {problem && <p role="alert">{problem}</p>}
       <form method="post" action="/login">
         <label>
-          Name <input name="name" value={name} pattern={NAME_PATTERN} required />
+          Name <input name="name" value={name} pattern={NAME_PATTERN} title={NAME_RULE} required />
         </label>
         <label>
           Password{" "}
@@ -82,7 +82,7 @@ export function ProfilePage({ form }: { form: FormState }) {
         </label>
         <label>{form.checkbox("isAvailable")} Available for work</label>
         <fieldset>
-          <legend>Skills</legend>
+          <legend>Skills (empty a row to remove it)</legend>
           {form.rows("skills", 1).map((row) => (
             <div key={row}>
               <label>
@@ -131,6 +131,7 @@ export function BoardPage({ db, user }: { db: Database; user: string }) {
         <span id="status">Connecting</span>
       </form>
       <form method="post" action="/messages">
+        <input type="hidden" name="token" value={crypto.randomUUID()} />
         <label>
           Message <input name="body" maxlength={MAX_MESSAGE_LENGTH} required autofocus />
         </label>
