@@ -1,5 +1,6 @@
 /** Reads the text of one field as a type that its schema takes. */
 import { mayHaveLongInteger, parseJson } from "../../_internal/exact_integer.ts";
+import { systemClock } from "../../_internal/time.ts";
 import { type TimeZone, toInstant, UTC } from "../../_internal/time_zone.ts";
 import { fitIntegers, keepsDigits, TOO_LARGE } from "./long_integers.ts";
 import { has, type Input } from "../validation/input_shape.ts";
@@ -63,7 +64,7 @@ const NEEDS_OFFSET = /* @__PURE__ */ new Unreadable(
 function readClock(text: string, zone: TimeZone | undefined): string | Unreadable | undefined {
   if (!/^\d\d:\d\d(?::\d\d(?:\.\d+)?)?$/.test(text)) return undefined;
   if (zone === undefined) return NEEDS_OFFSET;
-  return text.padEnd("00:00:00".length, ":00") + formatOffset(zone.offsetAt(Date.now()));
+  return text.padEnd("00:00:00".length, ":00") + formatOffset(zone.offsetAt(systemClock.now()));
 }
 
 /** Returns the instant of a day or a time without an offset, or `undefined` for another text. */

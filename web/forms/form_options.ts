@@ -29,10 +29,10 @@ export interface FormOptions {
    *
    * @default {none}
    */
-  // deno-lint-ignore no-explicit-any
   readonly translate?: (
     message: string,
     path: string,
+    // deno-lint-ignore no-explicit-any
     context: Context<any, any>,
   ) => string | undefined;
   /**
