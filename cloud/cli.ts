@@ -304,6 +304,7 @@ const VOLUME: Group<void> = {
  * @ignore
  */
 export const COMMANDS: Group<void> = {
+  elsewhere: { migrate: "orm migrate" },
   summary: "Start the stack, its services and their web console, and look after it.",
   details: `With a password, browsers and git ask for it, and redis-cli takes it by --askpass.
 

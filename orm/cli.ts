@@ -42,9 +42,14 @@ import {
 } from "./mod.ts";
 import { Shell } from "./shell.ts";
 import type { ValueKind } from "./values/value_kind.ts";
-import { compareGuards, compareWithModels, makesModels } from "./migrations/check_database.ts";
+import {
+  checkBypasses,
+  compareGuards,
+  compareWithModels,
+  makesModels,
+} from "./migrations/check_database.ts";
 import { hiddenTables, keptWithoutModel, leftOut, otherSchemas } from "./migrations/left_out.ts";
-import { harmOf, LossError } from "./migrations/losses.ts";
+import { harmOf, LossError, suggestRemedy } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 import { environmentPassword } from "./wire/environment.ts";
 import { parseConnectionUrl } from "./wire/connection_url.ts";
@@ -55,9 +60,10 @@ const URL_HELP =
 
 /** Words a refusal to lose data with the flags that allow it. */
 function describeRefusal({ losses, migration, remedy }: LossError): string {
-  const flags = losses.map((loss) => `--allow-loss-of ${shellWord(loss)}`).join(" ");
+  const flag = `--allow-loss-of ${shellWord(losses[0]!)}`;
   return `Refused to ${harmOf(losses)}${migration === undefined ? "" : ` in ${migration}`}: ` +
-    `${losses.join("; ")}. ${remedy ? `${remedy}. ` : ""}To allow it, add --allow-loss or ${flags}`;
+    `${losses.join("; ")}. ${remedy ? `${remedy}. ` : ""}To allow it, add --allow-loss or ${flag}` +
+    (losses.length > 1 ? " and so on" : "");
 }
 
 const databaseCommand = withErrorCodes((error) =>
@@ -100,7 +106,7 @@ function lookAt(url: string | undefined, mustExist: boolean): Database {
   }
 }
 
-/** Opens the database that migrations are written for. Without one, they are for SQLite. */
+/** Opens the database that migrations are written for. Without one, the folder decides. */
 function openTarget(url: string | undefined): Database | undefined {
   return url === undefined ? undefined : lookAt(url, false);
 }
@@ -139,6 +145,14 @@ function readRenames(words: readonly string[]) {
   return { tables, columns };
 }
 
+function readValues(words: readonly string[]): Record<string, string> {
+  return Object.fromEntries(words.map((word) => {
+    const [, old, value] = /^(.+\..+\..*?)=(.*)$/.exec(word) ?? [];
+    if (old !== undefined) return [old, value!];
+    throw new UsageError(`--rename-value takes TABLE.COLUMN.OLD=NEW, not ${word}`);
+  }));
+}
+
 function readKinds(words: readonly string[]): Record<string, ValueKind> {
   return Object.fromEntries(words.map((word) => {
     const [, column, kind] = /^(.+\..+)=(.+)$/.exec(word) ?? [];
@@ -159,20 +173,25 @@ const MODELS_OPTIONS = {
   "--allow-unguarded": "On SQLite, go on without the policies and view options of the models.",
 } as const;
 const SCHEMA_OPTION = { "--schema <name>...": "A further schema of PostgreSQL." } as const;
-const CHANGE_OPTIONS = {
-  ...MIGRATE_OPTIONS,
+const LOSS_OPTIONS = {
   "--allow-loss": "Allow whatever loses data, weakens a guard or drops a rule.",
   "--allow-loss-of <loss>...": 'Allow this loss alone, as it is named: "column users.age".',
+} as const;
+const CHANGE_OPTIONS = {
+  ...MIGRATE_OPTIONS,
+  ...LOSS_OPTIONS,
   "--dry-run": "Run everything, then roll back.",
 } as const;
 
 const GENERATE_OPTIONS = {
   ...MIGRATE_OPTIONS,
   ...MODELS_OPTIONS,
-  "--database <url>": "The PostgreSQL database that the migrations are for. It is not changed. " +
-    "[default: migrations for SQLite]",
+  ...LOSS_OPTIONS,
+  "--database <url>": "The database that the migrations are for. It is not changed. " +
+    "[default: one like the folder's, or else SQLite]",
   "--rename <old=new>...": "A renamed table; TABLE.OLD=NEW for a column, and " +
     "SCHEMA.OLD=SCHEMA.NEW in another schema.",
+  "--rename-value <old=new>...": "A renamed value of an enumeration: TABLE.COLUMN.OLD=NEW.",
   "--was <column=kind>...": "The kind that TABLE.COLUMN has held so far, where SQLite's " +
     "table does not record it.",
 } as const;
@@ -184,16 +203,23 @@ const NAME_OPTION = {
 } as const;
 
 function renamesOf({ lists }: Given<typeof GENERATE_OPTIONS>) {
-  return { ...readRenames(lists.rename), kinds: readKinds(lists.was) };
+  const values = readValues(lists["rename-value"]);
+  return { ...readRenames(lists.rename), values, kinds: readKinds(lists.was) };
 }
 
-function changeOptionsOf({ flags, lists }: Given<typeof CHANGE_OPTIONS>) {
-  return { allowLoss: flags["allow-loss"] || lists["allow-loss-of"], dryRun: flags["dry-run"] };
+function readConsent({ flags, lists }: Given<typeof LOSS_OPTIONS>): true | readonly string[] {
+  return flags["allow-loss"] || lists["allow-loss-of"];
+}
+
+function changeOptionsOf(given: Given<typeof CHANGE_OPTIONS>) {
+  return { allowLoss: readConsent(given), dryRun: given.flags["dry-run"] };
 }
 
 function checkTitle(title: string): string {
   if (/^\w+$/.test(title)) return title;
-  throw new UsageError("Give a title made of letters, digits and _");
+  throw new UsageError(
+    "Give the migration a title made of letters, digits and _, such as add_tags",
+  );
 }
 
 /**
@@ -330,16 +356,21 @@ async function reportDifferences(
   models: readonly TableBase[] | undefined,
   options: TrialOptions,
 ): Promise<number> {
-  const { faults, notes } = await compareGuards(db, migrations, options);
+  const guards = await compareGuards(db, migrations, options);
+  const bypasses = await checkBypasses(db, migrations, options);
+  const faults = [...guards.faults, ...bypasses.faults];
+  const notes = [...guards.notes, ...bypasses.notes];
   for (const line of [...faults, ...notes]) console.error(`${printable(line)}.`);
 
-  const statements = models
-    ? (await compareWithModels(db, models, options, migrations)).statements
-    : [];
+  const { statements = [], losses = [] } = models
+    ? await compareWithModels(db, models, options, migrations)
+    : {};
   if (statements.length > 0) {
     console.error("The database differs from the models by these statements:");
   }
   for (const statement of statements) console.error(`${statement};`.replaceAll(/^/gm, "  "));
+  const remedy = suggestRemedy(losses);
+  if (remedy !== undefined) console.error(`That loses: ${losses.join("; ")}. ${remedy}.`);
   if (faults.length > 0 || statements.length > 0) return 1;
 
   if (models === undefined) {
@@ -366,12 +397,12 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
     generate: databaseCommand({
       summary: "Write the next migration: what the models have and the migrations do not make.",
       usage: "TITLE",
-      words: [1, 1],
+      words: [0, 1],
       options: GENERATE_OPTIONS,
       examples: ["add_tags --models models.ts"],
       async run(given) {
         const { text } = given;
-        const title = checkTitle(given.words[0]!);
+        const title = checkTitle(given.words[0] ?? "");
         const { folder, migrations } = await readMigrations(given);
         const tables = await readModels(given);
         const renames = renamesOf(given);
@@ -382,6 +413,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         if (branches !== undefined && branches.toReplace.length > 0) return 1;
 
         const made = await generateMigration(migrations, tables, title, renames, db, {
+          allowLoss: readConsent(given),
           shadowDatabase,
         });
         await saveMigration(folder, made);
@@ -421,6 +453,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const { replace } = lists;
         await using shadowDatabase = openShadow(given);
         const made = await mergeMigrations(migrations, tables, title, renamesOf(given), db, {
+          allowLoss: readConsent(given),
           replace,
           shadowDatabase,
         });
@@ -446,7 +479,8 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
       },
     }),
     check: databaseCommand({
-      summary: "Fail if a migration is pending, a guard is missing, or the models differ.",
+      summary:
+        "Fail if a migration is pending, a guard is missing or bypassed, or the models differ.",
       options: { ...MIGRATE_OPTIONS, ...MODELS_OPTIONS },
       details:
         `The guards are PostgreSQL's row-level security, policies and view options. Tables are compared only

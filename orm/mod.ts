@@ -184,20 +184,22 @@ export {
   type IntrospectOptions,
 } from "./migrations/introspect.ts";
 export { modelSource, type ModelSourceOptions } from "./migrations/model_source.ts";
+export { adoptDatabase, type AdoptOptions } from "./migrations/adopt.ts";
+export { generateMigration } from "./migrations/_generate.ts";
+export { pushSchema } from "./migrations/push.ts";
+export type {
+  GenerateOptions,
+  MigrateDownOptions,
+  MigrateOptions,
+  MigrateUpOptions,
+  TrialOptions,
+} from "./migrations/options.ts";
 export {
-  adoptDatabase,
-  type AdoptOptions,
-  generateMigration,
   migrateDown,
-  type MigrateDownOptions,
-  type MigrateOptions,
   migrateUp,
-  type MigrateUpOptions,
   migrateUpWithoutEngine,
   type MigrationStatus,
   migrationStatus,
-  pushSchema,
-  type TrialOptions,
 } from "./migrations/migrate.ts";
 export type { Migration } from "./migrations/migration.ts";
 export { migrationText } from "./migrations/schema_diff.ts";

@@ -78,6 +78,8 @@ export interface Group<Context> extends Named {
   readonly commands: Readonly<Record<string, Entry<Context>>>;
   /** The command that runs when none is named. */
   readonly fallback?: string;
+  /** Words that are commands of another group, each with its full name, for the hint. */
+  readonly elsewhere?: Readonly<Record<string, string>>;
   /** Paragraphs below the commands. */
   readonly details?: string;
   /** For the root of a command line: returns a line to print after an error of any command. */

@@ -115,7 +115,10 @@ function choose(group: Group<never>, args: readonly string[]): [string, readonly
     throw new UsageError(`A command is missing: ${shown.join(", ")}.`);
   }
   if (Object.hasOwn(group.commands, word)) return [word, args.toSpliced(index, 1)];
-  const meant = didYouMean(word, shown);
+  const { elsewhere = {} } = group;
+  const meant = Object.hasOwn(elsewhere, word)
+    ? ` Did you mean "${elsewhere[word]}"?`
+    : didYouMean(word, shown);
   if (group.fallback === undefined) throw new UsageError(`Unknown command "${word}".${meant}`);
   // The fallback would take a misspelt command for a path, and might create it.
   if (meant === "" || /[./\\]/.test(word) || mayExist(word)) return [group.fallback, args];

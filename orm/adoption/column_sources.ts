@@ -1,4 +1,4 @@
-import { labelsOf } from "../migrations/postgres_diff.ts";
+import { labelsOf } from "../migrations/_enum_values.ts";
 import { affinityOf, type ParsedColumn } from "../sqlite/sqlite_table.ts";
 import { isTimeType } from "../migrations/held_kinds.ts";
 import type { ValueKind } from "../values/value_kind.ts";

@@ -162,7 +162,7 @@ export interface SchemaDescription {
 }
 
 /**
- * Renamed tables and columns. An undeclared rename drops the old object, with its data.
+ * Renamed tables, columns and values. An undeclared rename drops the old object, with its data.
  *
  * @category Migrations
  */
@@ -171,6 +171,8 @@ export interface Renames {
   tables?: Readonly<Record<string, string>>;
   /** New names of columns by `table.column`, with the table's new name and the column's old one. */
   columns?: Readonly<Record<string, string>>;
+  /** New values of enumerations by `table.column.value`, with the new names and the old value. */
+  values?: Readonly<Record<string, string>>;
   /**
    * The kinds that columns have held so far, by `table.column` with the old names: for a table of
    * SQLite's that does not record them. PostgreSQL ignores them.

@@ -123,6 +123,19 @@ function collatedType(dialect: Dialect, definition: ColumnDefinition): string {
   return typeOf(dialect, definition).replace(COLLATION, () => collateClause(dialect, key));
 }
 
+/** The condition that a column, or each item of an array, has one of some values. */
+function enumerationCheck(dialect: Dialect, column: Column, values: readonly string[]): string {
+  const name = dialect.identifier(column.name);
+  const list = values.map((value) => dialect.literal(value)).join(", ");
+  if (column.definition.kind === "text") return `${name} IN (${list})`;
+  if (dialect.name !== "sqlite") return `array_remove(${name}, NULL)::text[] <@ ARRAY[${list}]`;
+
+  // SQLite's checks take no subquery, so the items are counted in the text of the JSON.
+  const counts = [...values, null].map((value) => dialect.literal(JSON.stringify(value)))
+    .map((item) => `(length(${name}) - length(replace(${name}, ${item}, ''))) / length(${item})`);
+  return `json_array_length(${name}) <= ${counts.join(" + ")}`;
+}
+
 /** The definition of one column. */
 function columnSql(dialect: Dialect, info: TableInfo, column: Column, references: boolean): string {
   const { definition } = column;
@@ -152,14 +165,8 @@ function columnSql(dialect: Dialect, info: TableInfo, column: Column, references
     );
   }
   // An enum of the database's own sees to it by itself.
-  if (
-    definition.values !== undefined && definition.kind === "text" &&
-    !(dialect.hasEnums && definition.databaseType)
-  ) {
-    const allowed = definition.values.map((text) =>
-      literal(dialect, new Sql([{ type: "parameter", value: text, kind: "text" }]))
-    );
-    parts.push(`CHECK (${dialect.identifier(column.name)} IN (${allowed.join(", ")}))`);
+  if (definition.values !== undefined && !(dialect.hasEnums && definition.databaseType)) {
+    parts.push(`CHECK (${enumerationCheck(dialect, column, definition.values)})`);
   }
   if (definition.check) parts.push(`CHECK (${inline(dialect, definition.check)})`);
   if (definition.generated) {

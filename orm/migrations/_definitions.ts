@@ -211,7 +211,8 @@ export function readRename(statement: string): Rename | undefined {
 /** Whether a statement that none of these functions reads may replace a definition. */
 export function mayRedefine(statement: string): boolean {
   return /^(?:ALTER|DROP|DO|CREATE\s+OR)\b/i.test(statement) &&
-    !/^(?:ALTER (?:TYPE|SEQUENCE) |DO \$enum\$)/.test(statement) && !SWITCHES_GUARD.test(statement);
+    !/^(?:ALTER (?:TYPE|SEQUENCE) |ALTER INDEX .* RENAME TO |DO \$enum\$)/.test(statement) &&
+    !SWITCHES_GUARD.test(statement);
 }
 
 /** Returns the statement of an enumeration's check with other labels. */

@@ -1,32 +1,89 @@
 /** Generates a migration and its way back. */
+import { checkOptions } from "../../_internal/options.ts";
+import { BAD_QUERY } from "../base/options.ts";
+import type { Database } from "../database.ts";
+import type { TableBase } from "../table.ts";
+import { GENERATE_RULES, type GenerateOptions } from "./options.ts";
 import { buildingConcurrently } from "./_concurrent_indexes.ts";
 import { diffManaged } from "./_diff_guards.ts";
 import { recordedGuards, renameGuards } from "./_guard_history.ts";
 import { guardRecords } from "./_guard_records.ts";
+import { resolveValues, withRenamedValues } from "./_enum_values.ts";
+import { checkDatabase, writeHeader } from "./header.ts";
+import { type Consent, refuseLosses, writeConsent } from "./losses.ts";
 import { diffGrants } from "./_grants.ts";
 import { guardsOf } from "./_guards.ts";
 import { withInvokerViews } from "./_invoker_views.ts";
 import { keepRules, listingAllIndexes } from "./_kept_rules.ts";
 import { nextNumber } from "./_order.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
-import { inDatabaseSpelling } from "./_rename_spelling.ts";
+import { checkRenames, inDatabaseSpelling, splitKey } from "./_rename_spelling.ts";
 import { declaredRules, originsOf } from "./_rule_origins.ts";
 import { readRuleRecords, ruleRecords } from "./_rule_records.ts";
 import { seenRecords } from "./_table_events.ts";
 import { stepOf } from "./_step.ts";
-import { describeHistory, describeSteps } from "./_trial.ts";
-import { invert, migrationText, renameStatements } from "./schema_diff.ts";
+import { describeHistory, describeSteps, describeTables } from "./_trial.ts";
+import {
+  invert,
+  keyOf,
+  lossesOf,
+  migrationText,
+  noWayBack,
+  renameStatements,
+} from "./schema_diff.ts";
 import { withKinds } from "../sqlite/sqlite_kinds.ts";
 import { declaredIn, viewKeys } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
 import { partlyModelled } from "./_underscore_tables.ts";
 import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts";
-import type { TrialSite } from "./_trial_site.ts";
+import { type TrialSite, withTrialSite } from "./_trial_site.ts";
 import { refuseNewOwnFunctions } from "../sqlite/own_functions.ts";
 import { sqliteDialect } from "../sqlite/sqlite_dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration } from "./migration.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
+
+/**
+ * Generates the next migration from the difference between the models and the migrations so far. It
+ * is for the given database, which is not changed, or else for that of the migrations so far, or else
+ * for SQLite; see {@linkcode TrialOptions}.
+ *
+ * It removes only what a model once declared. Indexes, constraints, defaults, policies, grants,
+ * triggers and functions that were written by hand stay; remove them by hand too. In a rename, both
+ * `hourlyRate` and `hourly_rate` name a column in snake case.
+ *
+ * SQLite stores many types as `INTEGER` or `TEXT`, so generated tables record the real types in
+ * comments. Tables marked `kinds v1` record no scales or lengths. The next generated migration adds
+ * them, and fails rather than round or cut a value, unless you name the old type with `--was`.
+ * Until then, `migrate check` and `migrate push` compare their rows with the model.
+ *
+ * @see {@linkcode migrateUp} for an example.
+ *
+ * @category Migrations
+ */
+export async function generateMigration(
+  migrations: readonly Migration[],
+  tables: Iterable<TableBase>,
+  title = "changes",
+  renames: Renames = {},
+  db?: Database,
+  options: GenerateOptions = {},
+): Promise<Required<Migration> | undefined> {
+  options = checkOptions("generateMigration()", options, GENERATE_RULES, BAD_QUERY);
+  checkTitle(title);
+  checkRenames(renames);
+  const models = [...tables];
+  return await withTrialSite(db, migrations, options, async (site) => {
+    const made = await migrationTo(
+      migrations,
+      await describeTables(models, site),
+      title,
+      renames,
+      site,
+    );
+    return made && withHeader(made, site, options);
+  });
+}
 
 /** Makes the migration from the schema that the migrations so far make to `models`, if any. */
 export async function migrationTo(
@@ -36,12 +93,14 @@ export async function migrationTo(
   given: Renames,
   db: TrialSite,
 ): Promise<Required<Migration> | undefined> {
+  const database = db?.dialect.name ?? "sqlite";
+  checkDatabase(migrations, database);
   const history = await describeHistory(migrations, db);
   const renames = inDatabaseSpelling(given, history, models);
   const partial = partlyModelled(history, models, migrations);
   const unmanaged = [...unmanagedTables(history, models, renames), ...partial];
   const present = withoutTables(history, unmanaged);
-  const outside = madeOutside(migrations, history, models, db?.dialect.name ?? "sqlite");
+  const outside = madeOutside(migrations, history, models, database);
   const recorded = recordedGuards(migrations, renames.tables);
   const modelled = withoutTables(models, [...outside, ...partial]);
 
@@ -68,19 +127,10 @@ export async function migrationTo(
   const up = await diffManaged(history, wanted, { views, guards, ignored: unmanaged }, renames, db);
   const recordedRules = readRuleRecords(texts);
   const grants = diffGrants(recordedRules, history, models, renames.tables);
+  const statements = withRenamedValues([...up.statements, ...grants.up], models, renames);
   if (up.statements.length + grants.up.length === 0) return undefined;
 
-  const back = {
-    tables: invert(renames.tables ?? {}),
-    columns: Object.fromEntries(
-      Object.entries(renames.columns ?? {}).map(([key, to]) => {
-        const at = key.lastIndexOf(".");
-        const table = key.slice(0, at);
-        const old = invert(renames.tables ?? {})[table] ?? table;
-        return [`${old}.${to}`, key.slice(at + 1)];
-      }),
-    ),
-  };
+  const back = invertRenames(renames, models);
   const name = `${nextNumber(migrations)}_${title}`;
   const oldGuards = guardsOf(present);
   // An option that a view gets by default is not recorded, so it stays if its table is opened.
@@ -88,7 +138,7 @@ export async function migrationTo(
   const unrecorded = new Set([...renameGuards(oldGuards.keys(), renames.tables), ...implied]);
   const records = guardRecords(recorded, unrecorded, target);
   const text = migrationText({
-    statements: buildingConcurrently([...up.statements, ...grants.up], renamed, models),
+    statements: buildingConcurrently(statements, renamed, models),
     losses: [...up.losses, ...kept.losses],
   });
   // The way back starts from what the step makes, which keeps what models cannot say.
@@ -96,9 +146,7 @@ export async function migrationTo(
   const rules = ruleRecords(recordedRules, declaredRules(after, models));
   const seen = seenRecords(migrations, records + text, history);
   const made = { name, up: records + seen + rules + text };
-  const before = (db?.dialect.name ?? "sqlite") === "sqlite"
-    ? withKinds(present, renames)
-    : present;
+  const before = database === "sqlite" ? withKinds(present, renames) : present;
   // A table that was dropped returns with all its guards.
   const returning = [...oldGuards].filter(([, { relation }]) =>
     !after.tables.has(renames.tables?.[relation] ?? relation) && present.tables.has(relation)
@@ -108,7 +156,15 @@ export async function migrationTo(
     guards: new Set([...renameGuards(guards, back.tables), ...returning]),
     ignored: unmanaged,
   };
-  const diffBack = async (to: SchemaDescription) => {
+  const diffBack = async (to: SchemaDescription, back: Renames) => {
+    // Another branch may have added labels too, which a new type would lack.
+    const grown = up.statements.find((statement) => /^ALTER TYPE .* ADD VALUE /.test(statement));
+    if (grown !== undefined && to === before) {
+      throw new DatabaseError(
+        "bad_query",
+        `Cannot take a label from ${grown.split(" ")[2]}: PostgreSQL's enums only grow`,
+      );
+    }
     const { statements, losses } = await diffManaged(
       after,
       listingAllIndexes(to),
@@ -116,20 +172,57 @@ export async function migrationTo(
       back,
       db,
     );
-    return { statements: [...statements, ...grants.down], losses };
+    return { statements: withRenamedValues([...statements, ...grants.down], to, back), losses };
   };
   try {
-    return { ...made, down: migrationText(await diffBack(before)) };
+    return { ...made, down: migrationText(await diffBack(before, back)) };
   } catch (error) {
     if (!(error instanceof DatabaseError)) throw error;
     // These statements never run, but a merge of branches learns the old definitions from them.
-    const { statements } = await diffBack(reachable(before, after, renames)).catch((error) => {
+    const { statements } = await diffBack(reachable(before, after, renames), {
+      ...back,
+      values: {},
+    }).catch((error) => {
       if (error instanceof DatabaseError) return { statements: [] };
       throw error;
     });
     const all = [...noWayBack(error.message).statements, ...statements];
     return { ...made, down: migrationText({ statements: all, losses: [] }) };
   }
+}
+
+/** The renames that undo others. */
+function invertRenames(
+  renames: Renames,
+  models: SchemaDescription,
+): Required<Omit<Renames, "kinds">> {
+  const tables = invert(renames.tables ?? {});
+  const oldColumns = new Map<string, string>();
+  const columns: Record<string, string> = {};
+  for (const [key, name] of Object.entries(renames.columns ?? {})) {
+    const [table, old] = splitKey(key);
+    columns[`${tables[table] ?? table}.${name}`] = old;
+    oldColumns.set(`${table}.${name}.`, old);
+  }
+
+  const values: Record<string, string> = {};
+  for (const { table, column, prefix, old, value } of resolveValues(models, renames)) {
+    const key = tables[keyOf(table)] ?? keyOf(table);
+    values[`${key}.${oldColumns.get(prefix) ?? column.name}.${value}`] = old;
+  }
+  return { tables, columns, values };
+}
+
+/** Puts the header into a new migration, with the consent to its losses if the caller has decided. */
+export function withHeader(
+  migration: Required<Migration>,
+  site: TrialSite,
+  consent: Consent,
+): Required<Migration> {
+  const losses = consent.allowLoss === undefined ? [] : [...new Set(lossesOf(migration.up))];
+  refuseLosses(losses, consent, migration.name);
+  const header = writeHeader(site?.dialect.name ?? "sqlite") + losses.map(writeConsent).join("");
+  return { ...migration, up: header + migration.up };
 }
 
 /** The keys of the models whose tables the migrations alter, though something else created them. */
@@ -171,19 +264,4 @@ function reachable(
 export function checkTitle(title: string): string {
   if (/^\w+$/.test(title)) return title;
   throw new DatabaseError("bad_query", "A migration's title is made of letters, digits and _");
-}
-
-/** A down migration that fails, and says why in its text. */
-export function noWayBack(reason: string): SchemaDiff {
-  return {
-    statements: [`SELECT "${reason.replaceAll('"', '""')}" FROM "there is no way back"`],
-    losses: [],
-  };
-}
-
-const NO_WAY_BACK = /^SELECT "(?<reason>(?:[^"]|"")*)" FROM "there is no way back"/m;
-
-/** The reason in a text of {@linkcode noWayBack}; `undefined` for any other text. */
-export function whyNoWayBack(text: string): string | undefined {
-  return NO_WAY_BACK.exec(text)?.groups?.reason?.replaceAll('""', '"');
 }

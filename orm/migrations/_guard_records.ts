@@ -9,7 +9,7 @@ import { readTableChange } from "./_outside_tables.ts";
 import { statementsOf } from "./_step.ts";
 import { FORCED, ROW_SECURITY } from "../ddl/declared_guards.ts";
 import type { SchemaDescription } from "../ddl/schema_description.ts";
-import { keyOf } from "./schema_diff.ts";
+import { keyOf, recordsIn } from "./schema_diff.ts";
 
 const DECLARES = "-- declares guard: ";
 const NEEDS = "-- needs guard: ";
@@ -28,13 +28,6 @@ export interface RecordedGuards {
 /** Whether a guard is one of the two switches of a table. */
 export const isSwitch = (key: string): boolean =>
   [ROW_SECURITY, FORCED].includes(readGuardKey(key)[1]);
-
-/** The rest of each line that begins with `mark`. */
-export function recordsIn(text: string, mark: string): string[] {
-  if (!text.includes(mark)) return [];
-  return text.trimStart().split(/\r?\n/).filter((line) => line.startsWith(mark))
-    .map((line) => line.slice(mark.length).trim());
-}
 
 function isKey(record: string): boolean {
   try {

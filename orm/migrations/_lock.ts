@@ -2,7 +2,7 @@
 import type { Log } from "../../_internal/log.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
-import { schemaDialectOf } from "./schema_dialect.ts";
+import { read } from "./schema_diff.ts";
 import { PostgresLock } from "./_postgres_lock.ts";
 
 /** The lock for one run of migrations on one connection. */
@@ -27,11 +27,17 @@ export async function lockMigrations(
 ): Promise<MigrationLock> {
   if (dialect.name === "postgres") return await PostgresLock.take(connection, log);
 
-  const schema = schemaDialectOf(dialect);
+  // The transaction of a step is the lock. Foreign keys cannot be switched off within one.
+  const [[enforced]] = await read(connection, "PRAGMA foreign_keys") as [[number]];
+  await connection.script("PRAGMA foreign_keys = OFF");
   return {
-    begin: async () => await connection.script(schema.begin),
+    begin: async () => await connection.script("BEGIN IMMEDIATE"),
     extend: () => Promise.resolve(true),
     check() {},
-    release: await schema.lock(connection),
+    async release() {
+      // A step that failed halfway may have left it on: no rollback undoes a PRAGMA.
+      await connection.script("PRAGMA legacy_alter_table = OFF");
+      await connection.script(`PRAGMA foreign_keys = ${enforced === 1 ? "ON" : "OFF"}`);
+    },
   };
 }

@@ -1,5 +1,5 @@
 /** Finds the unique rules on SQLite that change from the case of all letters to that of A to Z. */
-import { guardLoss } from "./losses.ts";
+import { guardLoss, ONLY_ASCII } from "./losses.ts";
 import { normalize, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 import { columnNamed, type ParsedTable, sharedClauses } from "../sqlite/sqlite_table.ts";
 
@@ -31,10 +31,11 @@ export function findNarrowedUniques(name: string, source: Indexed, target: Index
   const wanted = listUniques(target);
   const narrow = (rule: string) => rule.replaceAll(UNICODE_CASE, "$1");
   return listUniques(source).flatMap((rule) => {
-    const [call] = rule.matchAll(UNICODE_CASE);
-    if (call === undefined || wanted.includes(rule) || !wanted.includes(narrow(rule))) return [];
+    if (wanted.includes(rule) || !wanted.includes(narrow(rule))) return [];
 
-    const remedy = `write the builder ${call[1]}() in the model to keep it for all letters`;
-    return guardLoss(name, `${narrow(rule)} would ignore only the case of A to Z (${remedy})`);
+    const columns = new Set(
+      tokensOf(rule).map(unquote).filter((word) => columnNamed(source.table, word)),
+    );
+    return guardLoss(name, `unique (${[...columns].join(", ")}) ${ONLY_ASCII}`);
   });
 }

@@ -15,7 +15,7 @@ import { DatabaseError } from "../errors.ts";
 import { read } from "./schema_diff.ts";
 
 /** The first half of the lock's key. The second is the hash of the schema's name. */
-export const LOCK_CLASS = 1735551332;
+const LOCK_CLASS = 1735551332;
 
 const POLL_BACKOFF = { baseMs: 10, maxMs: 500, jitter: 0.5 };
 const FIRST_REPORT_MS = 2_000;
@@ -35,7 +35,7 @@ const CHECK_CLIENT = "SET LOCAL client_connection_check_interval = 1000";
  * At a stricter level, the snapshot would be older than the lock, and miss what its last holder has
  * committed. At this one, an idle transaction has no snapshot either.
  */
-export const BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
+const BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
 const BEGIN_HOLDING = `${BEGIN};
   SELECT set_config(name, '0', true) FROM pg_settings
   WHERE name IN ('idle_in_transaction_session_timeout', 'transaction_timeout')`;

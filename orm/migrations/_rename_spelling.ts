@@ -3,7 +3,7 @@ import { DatabaseError } from "../errors.ts";
 import { invert } from "./schema_diff.ts";
 import type { Renames, SchemaDescription, TableDescription } from "../ddl/schema_description.ts";
 
-const PARTS: readonly string[] = ["tables", "columns", "kinds"];
+const PARTS: readonly string[] = ["tables", "columns", "values", "kinds"];
 const FORMS = '{ columns: { "table.old": "new" } } or { tables: { "old": "new" } }';
 
 const isRecord = (value: unknown): value is object =>
@@ -44,14 +44,15 @@ function columnIn(table: TableDescription | undefined, given: string): string {
   return spelled(given, table?.columns.map(({ name }) => name) ?? []);
 }
 
-function splitKey(key: string): [table: string, column: string] {
+/** Splits `table.column`. */
+export function splitKey(key: string): [table: string, column: string] {
   const at = key.lastIndexOf(".");
   return [key.slice(0, at), key.slice(at + 1)];
 }
 
 /** Returns the renames with the names that the two schemas have. */
 export function inDatabaseSpelling(
-  { tables = {}, columns = {}, kinds = {} }: Renames,
+  { tables = {}, columns = {}, values = {}, kinds = {} }: Renames,
   from: SchemaDescription,
   to: SchemaDescription,
 ): Renames {
@@ -73,7 +74,13 @@ export function inDatabaseSpelling(
     const table = oldTable(given);
     return [`${table}.${columnIn(from.tables.get(table), column)}`, kind];
   });
+  const newValues = Object.entries(values).map(([key, value]) => {
+    const [given, column = "", ...old] = key.split(".");
+    const table = to.tables.get(newTable(given!));
+    return [table ? [table.name, columnIn(table, column), ...old].join(".") : key, value];
+  });
   return {
+    values: Object.fromEntries(newValues),
     tables: tableNames,
     columns: Object.fromEntries(columnNames),
     kinds: Object.fromEntries(oldKinds),

@@ -11,7 +11,7 @@
  *
  * @module
  */
-import { recordsIn } from "./_guard_records.ts";
+import { recordsIn } from "./schema_diff.ts";
 
 const DECLARES = "-- declares rules v1: ";
 const RELEASES = "-- no longer declares rules v1: ";

@@ -37,7 +37,6 @@ const RUNS_BLOCK = /^(?:DO|CALL|SELECT)\b/i;
 /** Statements after which a transaction may still set its isolation level. */
 const PRECEDES_LEVEL = /^(?:LOCK\b|SET\b(?!\s+TRANSACTION\s+ISOLATION\b))/i;
 const SETS_LEVEL = /^SET\s+TRANSACTION\s+ISOLATION\b/i;
-const INVALID_TRANSACTION_TERMINATION = "2D000";
 /** Statements that only set up the session, which a resumed migration needs again. */
 const SETS_SESSION =
   /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b|SELECT\s+(?:pg_catalog\.)?set_config\s*\()/i;
@@ -144,7 +143,7 @@ export async function runInParts(run: StepRun): Promise<void> {
     if (!bypasses.isHolding) await lock.begin();
   };
   const commit = async (count: number) => {
-    const mayCommit = await run.mayCommit(() => statements.slice(count).map(({ text }) => text));
+    const mayCommit = await run.mayCommit(count);
     if (mayCommit || count === statements.length) await record(count);
     if (mayCommit) await connection.script("COMMIT");
   };
@@ -181,7 +180,7 @@ export async function runInParts(run: StepRun): Promise<void> {
       isOpen = true;
     } else if (control !== undefined) {
       if ((isOpen || bypasses.isHolding) && control.verb === "COMMIT") await commit(at + 1);
-      else if (bypasses.isHolding) throw bypasses.refusal(step.name, statement.text);
+      else if (bypasses.isHolding) throw bypasses.refusal();
       else {
         if (isOpen) await connection.script("ROLLBACK");
         // The rollback may have taken the table with it.
@@ -205,19 +204,9 @@ export async function runInParts(run: StepRun): Promise<void> {
       else await runStatement(connection, statement);
       await commit(at + 1);
     } else if (isPostgres && RUNS_BLOCK.test(statement.text)) {
-      if (await bypasses.mayOpen(statement.text)) {
-        // In a transaction, the server refuses the block's own commit.
-        await begin();
-        await seeingAllRows(connection, statement.text, (run) => run(statement)).catch((error) => {
-          throw error.sqlState === INVALID_TRANSACTION_TERMINATION
-            ? bypasses.blockRefusal()
-            : error;
-        });
-      } else {
-        await outsideTransaction(() => record(at, bypasses.noteBlock()));
-        await runAlone(connection, statement);
-        await begin();
-      }
+      await outsideTransaction(() => record(at, bypasses.noteBlock()));
+      await runAlone(connection, statement);
+      await begin();
       // It counts as done only after the check, so that a resumed run meets the same refusal.
       await commit(at + 1);
     } else {

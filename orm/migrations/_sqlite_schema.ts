@@ -34,7 +34,14 @@ import type { ValueKind } from "../values/value_kind.ts";
 import type { SchemaDialect } from "./schema_dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { invert, read, REBUILD, refuseWithoutValue, renameStatements } from "./schema_diff.ts";
+import {
+  invert,
+  isMisnamed,
+  read,
+  REBUILD,
+  refuseWithoutValue,
+  renameStatements,
+} from "./schema_diff.ts";
 import type {
   OtherDescription,
   Renames,
@@ -126,11 +133,17 @@ async function diff(
   const statements: string[] = [];
   const losses: string[] = [];
   for (const target of to.tables.values()) {
-    const source = middle.tables.get(target.name);
+    let source = middle.tables.get(target.name);
     if (source === undefined) {
       statements.push(target.sql, ...target.indexes.values());
       continue;
     }
+
+    // SQLite cannot rename an index. It goes first, since a new table may need its name.
+    const misnamed = findMisnamed(source, target);
+    statements.unshift(...misnamed.map((name) => `DROP INDEX ${quote(name)}`));
+    const indexes = [...source.indexes].filter(([name]) => !misnamed.includes(name));
+    source = { ...source, indexes: new Map(indexes) };
     const change = diffTable(dialect, source, target, oldNames[target.name] ?? target.name, losses);
     statements.push(...change);
   }
@@ -401,6 +414,16 @@ export function indexMeaning(sql: string): { meaning: string; columns: string; i
   };
 }
 
+function findMisnamed(source: TableDescription, target: TableDescription): string[] {
+  const wanted = [...target.indexes].filter(([name]) => !source.indexes.has(name));
+  return [...source.indexes].filter(([name, sql]) =>
+    !target.indexes.has(name) &&
+    wanted.some(([other, otherSql]) =>
+      isMisnamed(name, other) && indexMeaning(sql).meaning === indexMeaning(otherSql).meaning
+    )
+  ).map(([name]) => name);
+}
+
 function listIndexMeanings({ indexes }: TableDescription): string[] {
   return Array.from(indexes.values(), (sql) => indexMeaning(sql).meaning);
 }
@@ -471,18 +494,6 @@ export const sqliteSchema = (dialect: Dialect): SchemaDialect => ({
   statements: statementsOf,
   scratch: (_connection, run) => scratch(run),
   diff: (_connection, from, to, renames) => diff(dialect, withKinds(from, renames), to, renames),
-
-  // The transaction of a step is the lock. Foreign keys cannot be switched off within one.
-  async lock(connection) {
-    const [[enforced]] = await read(connection, "PRAGMA foreign_keys") as [[number]];
-    await connection.script("PRAGMA foreign_keys = OFF");
-    return async () => {
-      // A step that failed halfway may have left it on: no rollback undoes a PRAGMA.
-      await connection.script("PRAGMA legacy_alter_table = OFF");
-      await connection.script(`PRAGMA foreign_keys = ${enforced === 1 ? "ON" : "OFF"}`);
-    };
-  },
-  begin: "BEGIN IMMEDIATE",
   apply: (connection, text, history) =>
     apply(connection, text, history && ((start) => replay([...history, start]))),
 });

@@ -1,6 +1,6 @@
 /** A migration in one direction, and what rebasing finds out about it. */
 import { compareNames } from "./_order.ts";
-import { NO_DOWN_FILE } from "./schema_diff.ts";
+import { NO_DOWN_FILE, recordsIn } from "./schema_diff.ts";
 import { statementsIn } from "../sql_text/statements.ts";
 import { DatabaseError } from "../errors.ts";
 
@@ -64,8 +64,8 @@ export function yieldsTo({ name, isUp }: Step, rival: string): boolean {
 
 /** The lists of migrations that some texts join. */
 export function joinsIn(texts: readonly string[]): string[][] {
-  return texts.flatMap((text) => text.split(/\r?\n/)).filter((line) => line.startsWith(JOINS))
-    .map((line) => line.slice(JOINS.length).split(",").map((name) => name.trim()));
+  return texts.flatMap((text) => recordsIn(text, JOINS))
+    .map((list) => list.split(",").map((name) => name.trim()));
 }
 
 /** The statements of a text, without the comments between them. */

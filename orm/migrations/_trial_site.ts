@@ -5,7 +5,6 @@
  * @module
  */
 import { messageOf } from "../../_internal/message_of.ts";
-import type { Rule } from "../../_internal/options.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
 import { createdIn, rolesCreatedIn } from "./_postgres_names.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
@@ -18,20 +17,19 @@ import {
   ShadowRefusal,
 } from "./_replay.ts";
 import { checkUp } from "./_step.ts";
+import { findDatabase } from "./header.ts";
+import { open } from "../open.ts";
 import { read } from "./schema_diff.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import { type SchemaDialect, withScratch } from "./schema_dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import type { TrialOptions } from "./migrate.ts";
+import type { TrialOptions } from "./options.ts";
 import type { Migration } from "./migration.ts";
 
 /** A database whose dialect runs trials in the chosen place; `undefined` for SQLite in memory. */
 export type TrialSite = Pick<Database, "dialect" | "exclusive"> | undefined;
-
-/** The rules of {@linkcode TrialOptions}. */
-export const TRIAL_RULES = { shadowDatabase: "object" } as const satisfies Record<string, Rule>;
 
 function historyOf(migrations: readonly Pick<Migration, "name" | "up">[]): History {
   const texts = migrations.map(checkUp);
@@ -141,15 +139,22 @@ export async function withTrialDialect<T>(
   }
 }
 
-/** Like {@linkcode withTrialDialect}, for a function that takes its connections itself. */
-export function withTrialSite<T>(
+/**
+ * Like {@linkcode withTrialDialect}, for a function that takes its connections itself. Without a
+ * database, it gets an empty one of the kind that the migrations are for.
+ */
+export async function withTrialSite<T>(
   db: Database | undefined,
   migrations: readonly Pick<Migration, "name" | "up">[],
   options: TrialOptions,
   run: (site: TrialSite) => Promise<T>,
 ): Promise<T> {
-  if (db === undefined) return run(undefined);
-  return withTrialDialect(
+  if (db === undefined) {
+    if (migrations.map(findDatabase).find(Boolean) !== "postgres") return await run(undefined);
+    await using engine = open("engine::memory:");
+    return await withTrialSite(engine, migrations, options, run);
+  }
+  return await withTrialDialect(
     db.dialect,
     migrations,
     { ...options, inEngine: replayInEngine },

@@ -8,7 +8,7 @@ import {
   type MigrationConflict,
   tryBranches,
 } from "./_conflicts.ts";
-import { checkTitle, migrationTo } from "./_generate.ts";
+import { checkTitle, migrationTo, withHeader } from "./_generate.ts";
 import { restatedSwitches } from "./_guard_records.ts";
 import { dropsAnything } from "./_branch_objects.ts";
 import { areTwins, compareNames, nextNumber } from "./_order.ts";
@@ -18,12 +18,12 @@ import { StateTable } from "./_state_table.ts";
 import { JOINS, stepOf } from "./_step.ts";
 import { inAnyOrder } from "./_table_events.ts";
 import { describeHistory, describeTables, onConnection } from "./_trial.ts";
-import { TRIAL_RULES, type TrialSite, withTrialSite } from "./_trial_site.ts";
+import { type TrialSite, withTrialSite } from "./_trial_site.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import type { TrialOptions } from "./migrate.ts";
+import { GENERATE_RULES, type GenerateOptions, TRIAL_RULES, type TrialOptions } from "./options.ts";
 import type { Migration } from "./migration.ts";
 import type { Renames, SchemaDescription } from "../ddl/schema_description.ts";
 import { migrationText } from "./schema_diff.ts";
@@ -242,7 +242,7 @@ export async function mergeMigrations(
   title = "merge",
   renames: Renames = {},
   db?: Database,
-  options: TrialOptions & {
+  options: GenerateOptions & {
     /** The migrations to leave out, whose changes the merge then makes itself. @default {none} */
     replace?: readonly string[];
   } = {},
@@ -250,7 +250,7 @@ export async function mergeMigrations(
   const { replace = [], ...trial } = checkOptions(
     "mergeMigrations()",
     options,
-    { ...TRIAL_RULES, replace: "strings" },
+    { ...GENERATE_RULES, replace: "strings" },
     BAD_QUERY,
   );
   checkTitle(title);
@@ -261,12 +261,10 @@ export async function mergeMigrations(
   }
 
   const models = [...tables];
-  return await withTrialSite(
-    db,
-    migrations,
-    trial,
-    (site) => joinBranches(migrations, replace, models, title, renames, site),
-  );
+  return await withTrialSite(db, migrations, trial, async (site) => {
+    const made = await joinBranches(migrations, replace, models, title, renames, site);
+    return made && withHeader(made, site, trial);
+  });
 }
 
 async function joinBranches(

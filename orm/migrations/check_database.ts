@@ -1,4 +1,6 @@
 /** The comparisons of `migrate check`: a database with its models, and with its migrations. */
+import { type Bypass, findBypasses, isDeclared, lossOf } from "./_bypasses.ts";
+import { refusedLosses, withFileConsent, writeConsent } from "./losses.ts";
 import { diffManaged } from "./_diff_guards.ts";
 import { migrationTo } from "./_generate.ts";
 import { type Guard, guardKey, guardsOf } from "./_guards.ts";
@@ -10,10 +12,10 @@ import { type Origins, rulesOf } from "./_rules.ts";
 import { withKeptPolicies } from "./_kept_policies.ts";
 import { intendedOptions } from "./_lost_options.ts";
 import { printedForm, withoutCasts } from "./_printed_text.ts";
-import { describeHistory, describeTables, onConnection } from "./_trial.ts";
+import { describeHistory, describeTables, onConnection, trialTexts } from "./_trial.ts";
 import { NoTrialError, type TrialSite, withModelSite, withTrialSite } from "./_trial_site.ts";
 import { schemasOf } from "./schema_diff.ts";
-import { viewKeys } from "./views.ts";
+import { declaredIn, viewKeys } from "./views.ts";
 import { refuseNewOwnFunctions } from "../sqlite/own_functions.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
 import { partlyModelled } from "./_underscore_tables.ts";
@@ -23,7 +25,7 @@ import { DatabaseError } from "../errors.ts";
 import { withHeldSizes } from "./held_kinds.ts";
 import type { Database } from "../database.ts";
 import type { TableBase } from "../table.ts";
-import type { TrialOptions } from "./migrate.ts";
+import type { TrialOptions } from "./options.ts";
 import type { Migration } from "./migration.ts";
 import type { SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
 
@@ -156,6 +158,44 @@ export async function compareGuards(
   if (!(found instanceof DatabaseError)) return found;
   if (found instanceof NoTrialError) throw found;
   return { faults: [], notes: [`The guards were not compared: ${found.message}`] };
+}
+
+/**
+ * Finds the bypasses of policies to which no file consents. One that the migrations make is only a
+ * note, since `up` had consent for it when it was applied.
+ */
+export async function checkBypasses(
+  db: Database,
+  migrations: readonly Migration[],
+  options: TrialOptions,
+): Promise<GuardDifferences> {
+  const texts = migrations.map(({ up }) => up);
+  const [consent, declared] = [withFileConsent({}, texts), declaredIn(texts)];
+  const found = (db.dialect.name === "postgres" ? await db.exclusive(findBypasses) : [])
+    .filter((bypass) => !bypass.isInherited && !isDeclared(bypass, declared))
+    .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);
+  if (found.length === 0) return { faults: [], notes: [] };
+
+  const replay = (site: TrialSite) =>
+    onConnection(
+      site,
+      (connection, dialect) =>
+        schemaDialectOf(dialect).scratch(connection, async (scratch) => {
+          for (const text of trialTexts(texts)) await scratch.script(text);
+          return await findBypasses(scratch);
+        }),
+    );
+  const made = await unlessFailing(() => withTrialSite(db, migrations, options, replay));
+  const identify = (bypass: Bypass) => [lossOf(bypass), bypass.role, bypass.privilege].join();
+  const isMade = (bypass: Bypass) =>
+    made instanceof DatabaseError || made.map(identify).includes(identify(bypass));
+  const describe = (bypass: Bypass) =>
+    `The role ${bypass.role} can bypass the policies of ${bypass.table} through ${bypass.name}. ` +
+    `To accept that, add a migration with the line "${writeConsent(lossOf(bypass)).trim()}"`;
+  return {
+    faults: [...new Set(found.filter((bypass) => !isMade(bypass)).map(describe))],
+    notes: [...new Set(found.filter(isMade).map(describe))],
+  };
 }
 
 /** Whether the migrations are known to make all that the models say. */

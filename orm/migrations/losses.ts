@@ -1,8 +1,13 @@
 /** The refusal to lose data, or to weaken a guard. */
+import { recordsIn } from "./schema_diff.ts";
 import { DatabaseError } from "../errors.ts";
 
 const GUARD = "guard ";
 const RULE = "rule ";
+/** Begins a line with which a file consents to a loss. */
+const ALLOWS = "-- allows loss v1: ";
+/** Ends the loss of a unique rule on `lower()` or `upper()` that would accept `é` beside `É`. */
+export const ONLY_ASCII = "ignores only the case of A to Z";
 
 /** Names the loss of a table's or a view's protection. */
 export function guardLoss(relation: string, what: string): string {
@@ -14,11 +19,21 @@ export function ruleLoss(table: string, what: string): string {
   return `${RULE}${table}: ${what}`;
 }
 
+/** Whether a loss is of data, rather than of a guard or a rule. */
+export function isDataLoss(loss: string): boolean {
+  return !loss.startsWith(GUARD) && !loss.startsWith(RULE);
+}
+
+/** Says how to avoid some losses, where their names do not. */
+export function suggestRemedy(losses: readonly string[]): string | undefined {
+  if (!losses.some((loss) => loss.endsWith(ONLY_ASCII))) return undefined;
+  return "To keep a unique rule for all letters, write the builder lower() or upper() in the model";
+}
+
 /** Says what some losses do, to follow "Refused to". */
 export function harmOf(losses: readonly string[]): string {
   if (losses.every((loss) => loss.startsWith(RULE))) return "drop a rule that the models lack";
-  const isOfGuards = losses.every((loss) => loss.startsWith(GUARD) || loss.startsWith(RULE));
-  return isOfGuards ? "weaken a guard" : "lose data";
+  return losses.some(isDataLoss) ? "lose data" : "weaken a guard";
 }
 
 /** A refusal to lose data, with the fields that the command line needs to word its own advice. */
@@ -29,7 +44,11 @@ export class LossError extends DatabaseError {
   /** A way to avoid the losses. */
   remedy: string | undefined;
 
-  constructor(losses: readonly string[], migration: string | undefined, remedy?: string) {
+  constructor(
+    losses: readonly string[],
+    migration: string | undefined,
+    remedy = suggestRemedy(losses),
+  ) {
     const refusal = `Refused to ${harmOf(losses)} without allowLoss: ${losses.join("; ")}`;
     super("bad_query", remedy === undefined ? refusal : `${refusal}. ${remedy}`);
     this.remedy = remedy;
@@ -41,6 +60,17 @@ export class LossError extends DatabaseError {
 /** The losses that a caller allows. */
 export interface Consent {
   readonly allowLoss?: boolean | readonly string[];
+}
+
+/** Writes the line with which a file consents to a loss. */
+export function writeConsent(loss: string): string {
+  return `${ALLOWS}${loss}\n`;
+}
+
+/** Adds the losses to which some files consent. */
+export function withFileConsent({ allowLoss }: Consent, texts: readonly string[]): Consent {
+  const given = texts.flatMap((text) => recordsIn(text, ALLOWS));
+  return { allowLoss: allowLoss === true || [...allowLoss || [], ...given] };
 }
 
 /** The losses that are not allowed. */

@@ -1,7 +1,5 @@
-import { withKeyCollations } from "../adoption/key_collations.ts";
-import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
-import { checkOptions, either } from "../../_internal/options.ts";
-import { BAD_QUERY, guarding } from "../base/options.ts";
+import { consoleLog, logEntry } from "../../_internal/log.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { BypassWatch } from "./_bypassing_views.ts";
 import {
   describeConflict,
@@ -14,45 +12,33 @@ import {
 import { unseenDependents } from "./_dependents.ts";
 import { overwrittenGuards } from "./_drift.ts";
 import { replayInEngine } from "./_replay.ts";
-import { checkRenames } from "./_rename_spelling.ts";
-import { checkTitle, migrationTo, noWayBack, whyNoWayBack } from "./_generate.ts";
 import { restoresSwitch } from "./_guard_records.ts";
+import { checkDatabase } from "./header.ts";
 import { lockMigrations, type MigrationLock } from "./_lock.ts";
-import { refusedLosses, refuseLosses } from "./losses.ts";
+import { refuseLosses, withFileConsent } from "./losses.ts";
+import { refuseNamedLosses } from "./_named_losses.ts";
+import {
+  MIGRATE_POLICY,
+  MIGRATE_RULES,
+  type MigrateDownOptions,
+  type MigrateOptions,
+  type MigrateUpOptions,
+} from "./options.ts";
 import { compareNames, inAppliedOrder } from "./_order.ts";
 import { keepPragmas } from "./_pragmas.ts";
 import { hasParts, rehearseParts, runInParts, type StepRun } from "./_run_in_parts.ts";
 import { readSettings, restoreSettings } from "./_session_settings.ts";
 import { type AppliedMigration, isProgressOf, isSame, StateTable } from "./_state_table.ts";
 import { joinsIn, type Step, stepOf } from "./_step.ts";
-import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
-import {
-  TRIAL_RULES,
-  type TrialPlaces,
-  type TrialSite,
-  withTrialDialect,
-  withTrialSite,
-} from "./_trial_site.ts";
-import {
-  lossesOf,
-  migrationText,
-  NO_DOWN_FILE,
-  NO_TRANSACTION,
-  schemasOf,
-  splitNewLabels,
-} from "./schema_diff.ts";
-import { KINDS_VERSIONS, kindsVersion } from "../sqlite/sqlite_kinds.ts";
+import { type TrialPlaces, withTrialDialect } from "./_trial_site.ts";
+import { NO_DOWN_FILE, NO_TRANSACTION, splitNewLabels, whyNoWayBack } from "./schema_diff.ts";
 import { statementsIn } from "../sql_text/statements.ts";
-import { BEFORE_BASELINE, withoutPresentTables } from "./_underscore_tables.ts";
+import { withoutPresentTables } from "./_underscore_tables.ts";
 import { declaredIn } from "./views.ts";
-import { within } from "../adoption/unmanaged_tables.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { checkSchema, fingerprint, introspect, type IntrospectOptions } from "./introspect.ts";
-import type { Renames } from "../ddl/schema_description.ts";
-import { infoOf, type TableBase } from "../table.ts";
 import type { Migration } from "./migration.ts";
 import { schemaDialectOf } from "./schema_dialect.ts";
 
@@ -69,122 +55,6 @@ export interface MigrationStatus {
    * stopped partway, after it had committed something.
    */
   readonly state: "applied" | "pending" | "changed" | "missing" | "dirty";
-}
-
-/**
- * Where PostgreSQL's migrations are replayed to learn what they make. By default that is the SQL engine,
- * in memory. If it cannot run them, only their definitions run in empty schemas of the live database,
- * and are rolled back. The same holds in a bundle or an executable, unless the program has
- * `import "@groundwork/std/servers/postgres"`.
- *
- * Only a pending migration changes your database. To learn what the applied ones make, `generate`,
- * `merge` and `adopt` replay them elsewhere, and so do `check` and `up` when there are branches.
- * SQLite's are always replayed in memory. The engine needs no right to create databases, but cannot
- * run PostGIS or calls of `dblink`, for example. A replay gets empty copies of the roles, tables, sequences,
- * types and functions that were made outside the migrations. Migrations that you write may alter
- * such a table; generated ones then leave it alone.
- *
- * In your server, a replay runs only definitions, and `DO` blocks without their other statements,
- * in a transaction that is rolled back. `check` and `push` create the models in the same way. Data
- * changes, grants, roles, `CALL` and dynamic SQL are left out, so a table that `EXECUTE` or a
- * function creates is missing, and a warning names the statement.
- *
- * A shadow database stays empty even if the command is killed. If the migrations act on the whole
- * server, for example by creating replication slots, put it on another server.
- *
- * @category Migrations
- */
-export interface TrialOptions {
-  /**
-   * An empty PostgreSQL database in which to replay the migrations. Everything in it is rolled
-   * back.
-   *
-   * @default {a replay in memory, or else in a transaction that is rolled back}
-   */
-  shadowDatabase?: Database | undefined;
-}
-
-/**
- * Options of {@linkcode migrateUp} and {@linkcode migrateDown}.
- *
- * @category Migrations
- */
-export interface MigrateOptions extends TrialOptions {
-  /**
-   * Allows what loses data: all of it, or, as a list, what is named there in the words of the
-   * migration's `-- loses:` lines (`column users.age`).
-   *
-   * On PostgreSQL, an index or constraint that was added outside the migrations and covers a
-   * dropped column and another one is a further loss. So is a step that weakens a guard
-   * (`guard tickets: changed policy own`), or overwrites a view or a policy that was changed by hand,
-   * or that lets a role read around a policy (`guard totals: bypasses the policies of tickets`).
-   *
-   * @default {false}
-   */
-  allowLoss?: boolean | readonly string[];
-  /**
-   * Runs everything, then rolls back.
-   *
-   * The migrations run in one transaction, without their own `COMMIT`. PostgreSQL does not roll
-   * back sequences.
-   *
-   * @default {false}
-   */
-  dryRun?: boolean;
-  /** The number of migrations to run; all for up, one for down, by default. */
-  steps?: number;
-  /**
-   * Resumes a dirty migration, after the last statement that it committed.
-   *
-   * It repeats the file's `SET` and `SELECT set_config()` statements, and drops the invalid index that a
-   * failed `CREATE INDEX CONCURRENTLY` has left. Temporary tables are gone. Outside a transaction, a `DO`
-   * block or a procedure that failed after committing some batches starts again from its beginning.
-   *
-   * @default {false}
-   */
-  resume?: boolean;
-  /**
-   * Gets the name of each migration as soon as it has run, even if a later one fails.
-   *
-   * @default {none}
-   */
-  onMigration?: (name: string) => void;
-}
-
-/**
- * Options of {@linkcode migrateDown}.
- *
- * @category Migrations
- */
-export interface MigrateDownOptions extends MigrateOptions {
-  /**
-   * The one migration to revert, instead of the last by name. No applied migration may need it.
-   *
-   * @default {the last applied migration}
-   */
-  name?: string;
-}
-
-/**
- * Options of {@linkcode migrateUp}.
- *
- * @category Migrations
- */
-export interface MigrateUpOptions extends MigrateOptions {
-  /**
-   * Accepts a database that has all of these migrations and further ones, as the previous release of an
-   * application finds it during a rollout or after a rollback. `false` by default.
-   *
-   * It still fails if one of these migrations is pending or was changed. The command's flag is
-   * `--allow-newer`.
-   */
-  allowNewer?: boolean;
-  /**
-   * Receives a warning with the names of the migrations that `allowNewer` accepts, and one that
-   * says who holds the lock after a wait of two seconds. By default they are written to the
-   * console.
-   */
-  log?: Log;
 }
 
 function statusOf(
@@ -225,17 +95,8 @@ export function migrationStatus(
   );
 }
 
-const PUSH_RULES = { allowLoss: either("boolean", "strings"), dryRun: "boolean" } as const;
-const MIGRATE_RULES = {
-  ...PUSH_RULES,
-  ...TRIAL_RULES,
-  steps: "nonNegative",
-  resume: "boolean",
-  onMigration: "function",
-} as const;
 const MIGRATE_DOWN_RULES = { ...MIGRATE_RULES, name: "string" } as const;
 const MIGRATE_UP_RULES = { ...MIGRATE_RULES, allowNewer: "boolean", log: "log" } as const;
-const MIGRATE_POLICY = guarding("dryRun", "steps", "name");
 
 /** Chooses the steps that remain to be run, given the applied migrations. */
 type Planner = (applied: ReadonlyMap<string, AppliedMigration>) => Step[];
@@ -354,8 +215,12 @@ function withLock(
     try {
       const found = await table.applied();
       for (const [name, { baseline }] of found) {
-        if (baseline) await bypasses.recover(name, baseline, options, Boolean(options.dryRun));
+        const consent = withFileConsent(options, [byName.get(name)?.up ?? ""]);
+        if (baseline) await bypasses.recover(name, baseline, consent, Boolean(options.dryRun));
       }
+      checkDatabase(migrations.filter(({ name }) => !found.has(name)), dialect.name);
+      const isFresh = found.size === 0;
+      const losses = { dialect: dialect.name, connection, consent: options, isFresh };
       if ([...found.keys()].every((name) => byName.has(name))) {
         refuseBad(statusOf(dialect, migrations, found), { resume: true });
         const applied = [...found.keys()].map((name) => byName.get(name)!);
@@ -364,7 +229,8 @@ function withLock(
           await withTrials((tried) => checkRevertible(tried, connection, applied, name));
         }
         const first = await prepare(found, true);
-        if (first !== undefined) refuseNamedLosses(prepared.slice(first.history.length), options);
+        const pending = first === undefined ? [] : prepared.slice(first.history.length);
+        await refuseNamedLosses({ ...losses, isFinal: false }, pending);
       }
 
       for (;;) {
@@ -400,7 +266,8 @@ function withLock(
         const overwritten = dialect.name === "postgres"
           ? await overwrittenGuards(connection, step, history!)
           : [];
-        refuseLosses([...lossesOf(text), ...unseen, ...overwritten], options, name);
+        refuseLosses([...unseen, ...overwritten], withFileConsent(options, [text]), name);
+        await refuseNamedLosses({ ...losses, isFinal: true }, [step]);
 
         const progress = applied.get(name)?.progress ?? null;
         const commitsPartway = progress !== null || hasParts(text, dialect) ||
@@ -414,9 +281,12 @@ function withLock(
         const mayCommit = await bypasses.before({
           migration: name,
           text,
-          later: prepared.slice(history!.length + 1),
           declared: declaredIn([...history!, text]),
-          consent: options,
+          // A later file may consent, since one that is applied elsewhere cannot be changed.
+          consent: withFileConsent(
+            options,
+            prepared.slice(history!.length).map(({ text }) => text),
+          ),
           isDryRun: Boolean(options.dryRun),
         });
         const run: StepRun = {
@@ -428,10 +298,16 @@ function withLock(
           step,
           progress,
           settings: await readSettings(dialect, connection, text),
-          isFresh: found.size === 0,
+          isFresh,
           bypasses,
           mayCommit,
-          apply: (text) => applyStep(db, connection, { ...step, text }, history!),
+          async apply(part) {
+            const text = await withoutPresentTables(dialect.name, connection, {
+              ...step,
+              text: part,
+            });
+            await schemaDialectOf(dialect).apply(connection, text, history, step.inverse);
+          },
         };
         const restorePragmas = await keepPragmas(dialect, connection, text);
         try {
@@ -448,7 +324,7 @@ function withLock(
         for (const committed of done.slice(committedCount)) options.onMigration?.(committed);
         committedCount = done.length;
       }
-      if (bypasses.isHolding) throw bypasses.refusal(done.at(-1));
+      if (bypasses.isHolding) throw bypasses.refusal();
       await connection.script(options.dryRun ? "ROLLBACK" : "COMMIT");
       return done;
     } catch (error) {
@@ -462,13 +338,6 @@ function withLock(
       await settle(() => lock.release());
     }
   });
-}
-
-/** Refuses, before any step runs, the losses that the steps name. */
-function refuseNamedLosses(steps: readonly Step[], options: MigrateOptions): void {
-  const refused = steps.filter(({ text }) => refusedLosses(lossesOf(text), options).length > 0);
-  const losses = new Set(refused.flatMap(({ text }) => lossesOf(text)));
-  refuseLosses([...losses], options, refused.map(({ name }) => name).join(", "));
 }
 
 /**
@@ -510,7 +379,7 @@ async function namingFailure({ name, isUp }: Step, run: () => Promise<void>): Pr
 }
 
 /** Commits the labels of enums that a migration both adds and uses; returns the rest of it. */
-async function commitNewLabels(
+export async function commitNewLabels(
   lock: MigrationLock,
   connection: DriverConnection,
   text: string,
@@ -523,26 +392,6 @@ async function commitNewLabels(
   await connection.script("COMMIT");
   await lock.begin();
   return rest;
-}
-
-/** Applies a step, and names the likely reason if SQLite's statements fail on another database. */
-async function applyStep(
-  { dialect }: Database,
-  connection: DriverConnection,
-  step: Step,
-  history: readonly string[],
-): Promise<void> {
-  const { name, inverse } = step;
-  const text = await withoutPresentTables(dialect.name, connection, step);
-  try {
-    await schemaDialectOf(dialect).apply(connection, text, history, inverse);
-  } catch (error) {
-    const isSqlites = kindsVersion(text) !== KINDS_VERSIONS.none || /\bAUTOINCREMENT\b/.test(text);
-    if (!(error instanceof DatabaseError) || dialect.name === "sqlite" || !isSqlites) throw error;
-    const message = `Migration ${name} was generated for SQLite; generate it with ` +
-      `--database and a PostgreSQL URL: ${error.message}`;
-    throw new DatabaseError(error.code, message, { ...error, cause: error });
-  }
 }
 
 function refuseBad(list: readonly MigrationStatus[], { resume = false }: MigrateOptions): void {
@@ -619,9 +468,9 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
  * is committed first, and stays after a failure. A migration that lets a role read around a policy
  * shares its transaction with those that follow, up to the one that closes the bypass.
  *
- * @throws {DatabaseError} With code `bad_query` if a step loses data without `allowLoss`, branches
- * conflict or cannot be tried without the SQL engine, or an applied migration's file was changed or is
- * missing. A failed statement throws its own error.
+ * @throws {DatabaseError} With code `bad_query` if a file is for another database, a step loses data
+ * without consent, branches conflict or cannot be tried without the SQL engine, or an applied
+ * migration's file was changed or is missing. A failed statement throws its own error.
  * The failed step is rolled back, or marked dirty if it had already committed something.
  *
  * @example
@@ -633,7 +482,7 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
  * const after = table("users", { id: integer().primaryKey(), name: text() });
  * const first = await generateMigration([], [before], "start");
  * const second = await generateMigration([first!], [after], "names");
- * assertEquals(second?.up, 'ALTER TABLE "users" ADD COLUMN "name" TEXT;\n');
+ * assertEquals(second?.up.split("\n")[1], 'ALTER TABLE "users" ADD COLUMN "name" TEXT;');
  *
  * await using db = memory();
  * assertEquals(await migrateUp(db, [first!, second!]), ["0001_start", "0002_names"]);
@@ -738,46 +587,8 @@ export function migrateDown(
   );
 }
 
-/**
- * Generates the next migration from the difference between the models and the migrations so far. It
- * is for SQLite, or for the given database, which is not changed; see {@linkcode TrialOptions}.
- *
- * It removes only what a model once declared. Indexes, constraints, defaults, policies, grants,
- * triggers and functions that were written by hand stay; remove them by hand too. In a rename, both
- * `hourlyRate` and `hourly_rate` name a column in snake case.
- *
- * SQLite stores many types as `INTEGER` or `TEXT`, so generated tables record the real types in
- * comments. Tables marked `kinds v1` record no scales or lengths. The next generated migration adds
- * them, and fails rather than round or cut a value, unless you name the old type with `--was`.
- * Until then, `migrate check` and `migrate push` compare their rows with the model.
- *
- * @see {@linkcode migrateUp} for an example.
- *
- * @category Migrations
- */
-export async function generateMigration(
-  migrations: readonly Migration[],
-  tables: Iterable<TableBase>,
-  title = "changes",
-  renames: Renames = {},
-  db?: Database,
-  options: TrialOptions = {},
-): Promise<Required<Migration> | undefined> {
-  options = checkOptions("generateMigration()", options, TRIAL_RULES, BAD_QUERY);
-  checkTitle(title);
-  checkRenames(renames);
-  const models = [...tables];
-  return await withTrialSite(
-    db,
-    migrations,
-    options,
-    async (site) =>
-      migrationTo(migrations, await describeTables(models, site), title, renames, site),
-  );
-}
-
 /** Runs a function in one transaction that holds the lock of migrations. */
-function inOneStep(
+export function inOneStep(
   db: Database,
   run: (connection: DriverConnection, lock: MigrationLock) => Promise<void>,
 ): Promise<void> {
@@ -794,190 +605,4 @@ function inOneStep(
       await settle(() => lock.release());
     }
   });
-}
-
-/** Refuses migrations that do not make the database's schema. */
-async function checkAdoptable(
-  db: Database,
-  migrations: readonly Migration[],
-  site: TrialSite,
-  isManaged: boolean,
-): Promise<void> {
-  const made = await describeHistory(migrations, site);
-  const present = within(made, await introspect(db, { schemas: schemasOf(made) }));
-  if (fingerprint(made) === fingerprint(present)) return;
-
-  const { statements } = await diffDescriptions(
-    made,
-    withKeyCollations(made, { ...present, others: made.others }),
-    {},
-    site,
-  );
-  // A migration that was generated for an existing table spells its definition in its own way.
-  if (isManaged && statements.length === 0) return;
-
-  const advice = migrations.length > 1 && !isManaged
-    ? `. If it has only the first, add --through ${migrations[0]!.name}`
-    : "";
-  const difference = statements[0]?.split("\n")[0] ?? "the order or the names of its parts";
-  throw new DatabaseError(
-    "bad_query",
-    `Cannot adopt the database: the migrations make another schema; it differs by ${difference}` +
-      advice,
-  );
-}
-
-/**
- * Options of {@linkcode adoptDatabase}.
- *
- * @category Migrations
- */
-export interface AdoptOptions extends Pick<IntrospectOptions, "schemas">, TrialOptions {
-  /**
-   * The last migration whose changes the database has. Later ones stay pending. If the database is
-   * under migrations already, this must be its next pending migration.
-   *
-   * @default {the last migration}
-   */
-  through?: string;
-}
-
-/** The migrations up to a name, or all without one. */
-function migrationsThrough(migrations: readonly Migration[], last?: string): Migration[] {
-  if (last === undefined) return [...migrations];
-
-  const at = migrations.findIndex(({ name }) => name === last);
-  if (at >= 0) return migrations.slice(0, at + 1);
-  throw new DatabaseError("bad_query", `Cannot adopt through ${last}: there is no such migration`);
-}
-
-/**
- * Puts an existing database under migrations. If there are no migrations yet, it returns a baseline
- * that creates the database's schema, and records it as applied; save it with
- * {@linkcode writeMigration}. If there are migrations and the database has none of them, it records
- * all as applied without running them, provided that they produce its schema. `through` limits
- * them.
- *
- * The baseline cannot be reverted. It omits owners, privileges, comments, storage parameters and
- * table inheritance.
- *
- * @throws {DatabaseError} With code `bad_query` if the database is under migrations, or the
- * migrations produce a different schema.
- *
- * @example
- * ```ts
- * import { assertEquals } from "@std/assert";
- * import { adoptDatabase, memory, migrateUp } from "@groundwork/std/orm";
- *
- * await using db = memory();
- * await db.script("CREATE TABLE users (id INTEGER PRIMARY KEY, name VARCHAR(40))");
- * const [baseline] = await adoptDatabase(db, []);
- * assertEquals(baseline?.name, "0001_baseline");
- * assertEquals(await migrateUp(db, [baseline!]), []);
- * ```
- *
- * @category Migrations
- */
-export async function adoptDatabase(
-  db: Database,
-  migrations: readonly Migration[],
-  title = "baseline",
-  options: AdoptOptions = {},
-): Promise<Migration[]> {
-  options = checkOptions(
-    "adoptDatabase()",
-    options,
-    { ...TRIAL_RULES, schemas: "strings", through: "string" },
-    guarding("through"),
-  );
-  const status = await migrationStatus(db, migrations);
-  const adopted = migrationsThrough(migrations, options.through);
-  const isManaged = status.some(({ state }) => state !== "pending");
-  const next = status.find(({ state }) => state !== "applied");
-  if (isManaged && (next?.state !== "pending" || next.name !== options.through)) {
-    const advice = options.through ? ": only its next pending migration can be adopted" : "";
-    throw new DatabaseError("bad_query", `The database is under migrations already${advice}`);
-  }
-
-  if (adopted.length === 0) {
-    const statements = schemaDialectOf(db.dialect).statements(
-      await introspect(db, { schemas: options.schemas ?? [] }),
-    );
-    adopted.push({
-      name: `0001_${checkTitle(title)}`,
-      up: migrationText({ statements, losses: [] }),
-      down: migrationText(noWayBack(BEFORE_BASELINE)),
-    });
-  }
-  try {
-    await withTrialSite(
-      db,
-      adopted,
-      options,
-      (site) => checkAdoptable(db, adopted, site, isManaged),
-    );
-  } catch (error) {
-    const isEngines = db.dialect.name === "postgres" && options.shadowDatabase === undefined;
-    if (!(error instanceof DatabaseError) || !isEngines) throw error;
-    // The engine may print a definition differently, so the server has the last word.
-    await checkAdoptable(db, adopted, db, isManaged);
-  }
-
-  const noted = isManaged ? adopted.slice(-1) : adopted;
-  await inOneStep(db, async (connection) => {
-    const table = new StateTable(connection, db.dialect);
-    await table.prepare();
-    for (const migration of noted) await table.save(migration, null);
-  });
-  return noted;
-}
-
-/**
- * Brings a development database straight to what the models say, without migrations; returns the
- * statements that it ran. All of them happen or none.
- *
- * It has no history, so it cannot tell whether a constraint, a default or an index that the models
- * lack was written by hand. Dropping one is a loss, such as `rule variants: check no_oversell`.
- *
- * @throws {DatabaseError} With code `bad_query` if data or a rule would be lost without `allowLoss`, or
- * rows have no value for a new column.
- *
- * @example
- * ```ts
- * import { assertEquals } from "@std/assert";
- * import { integer, memory, pushSchema, table, text } from "@groundwork/std/orm";
- *
- * await using db = memory();
- * await pushSchema(db, [table("users", { id: integer().primaryKey() })]);
- * const users = table("users", { id: integer().primaryKey(), name: text() });
- * assertEquals(await pushSchema(db, [users]), ['ALTER TABLE "users" ADD COLUMN "name" TEXT']);
- * assertEquals(await pushSchema(db, [users]), []);
- * ```
- *
- * @category Migrations
- */
-export async function pushSchema(
-  db: Database,
-  tables: Iterable<TableBase>,
-  options: Pick<MigrateOptions, "allowLoss" | "dryRun"> = {},
-): Promise<readonly string[]> {
-  options = checkOptions("pushSchema()", options, PUSH_RULES, MIGRATE_POLICY);
-  const models = [...tables];
-  const { statements, losses } = await checkSchema(db, models);
-  refuseLosses(losses, options);
-  if (options.dryRun || statements.length === 0) return statements;
-  await inOneStep(db, async (connection, lock) => {
-    const rest = await commitNewLabels(lock, connection, migrationText({ statements, losses }));
-    const checkGuards = await new BypassWatch(connection, db.dialect).before({
-      migration: undefined,
-      text: rest,
-      later: [],
-      declared: models.map(infoOf).filter(({ view }) => view?.query).map(({ name }) => name),
-      consent: options,
-      isDryRun: false,
-    });
-    await schemaDialectOf(db.dialect).apply(connection, rest, []);
-    await checkGuards();
-  });
-  return statements;
 }

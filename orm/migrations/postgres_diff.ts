@@ -1,6 +1,8 @@
 import { flattenCondition } from "./_flatten_condition.ts";
 import { withoutCasts } from "./_printed_text.ts";
-import { keyOf, refuseWithoutValue, renameStatements } from "./schema_diff.ts";
+import { labelsOf, REPLACED } from "./_enum_values.ts";
+import { guardLoss, ONLY_ASCII } from "./losses.ts";
+import { isMisnamed, keyOf, refuseWithoutValue, renameStatements } from "./schema_diff.ts";
 import {
   namesIn,
   normalize,
@@ -12,7 +14,6 @@ import {
 } from "../sql_text/sql_tokens.ts";
 import { dropView, ownerOf, reads, RECREATES, withDependents } from "./views.ts";
 import type { Dialect } from "../dialect.ts";
-import { DatabaseError } from "../errors.ts";
 import type {
   ColumnDescription,
   ConstraintDescription,
@@ -48,15 +49,6 @@ export function ownSequences(
     );
 }
 
-/** The labels in the definition of an enum; `undefined` for any other definition. */
-export function labelsOf(sql = ""): string[] | undefined {
-  const list = /^CREATE TYPE .*? AS ENUM (.*)$/s.exec(sql)?.[1];
-  if (list === undefined) return undefined;
-  return [...list.matchAll(/'((?:[^']|'')*)'/g)].map(([, label]) =>
-    label!.replaceAll(/(['\\])\1/g, "$1")
-  );
-}
-
 const TEXTS = /^(?:text|character)\b/;
 const NUMBERS = /^(?:bigint|integer|smallint|numeric.*|double precision|real)$/;
 
@@ -72,9 +64,15 @@ function changesCollation(
   return wanted !== undefined && isText(wanted.type) && wanted.collation !== collation;
 }
 
+const SIZE = /\([\d,]+\)/;
+
+/** Whether two types differ at most in their length or precision. */
+const isSameBase = (from: string, to: string) => from.replace(SIZE, "") === to.replace(SIZE, "");
+
 /** How the values of a column become those of another type. */
 function conversion(name: string, from: string, to: string): string {
-  if (NUMBERS.test(from) && NUMBERS.test(to)) return `${name}::${to}`;
+  // A cast by way of text would hide from PostgreSQL that a wider type needs no rewrite.
+  if (isSameBase(from, to) || (NUMBERS.test(from) && NUMBERS.test(to))) return `${name}::${to}`;
   if (from === "boolean" && NUMBERS.test(to)) return `${name}::integer::${to}`;
   if (NUMBERS.test(from) && to === "boolean") return `${name} <> 0`;
   return `${name}::text::${to}`;
@@ -139,11 +137,14 @@ function changeOf(
   const wantedOf = (name: string) => target?.columns.find((one) => one.name === name);
   const changesType = (column: ColumnDescription) =>
     wantedOf(column.name)?.type !== column.type || changesCollation(target, column);
-  // A generated column stops others from changing.
-  const typesChange = source?.columns.some(changesType);
+  // A generated column stops those that it reads from changing, and can itself only grow.
+  const changing = source?.columns.filter(changesType).map(({ name }) => name) ?? [];
+  const mustGo = (column: ColumnDescription, { type }: ColumnDescription) =>
+    namesIn(withoutCasts(column.default ?? "")).some((name) => changing.includes(name)) ||
+    !isSameBase(column.type, type) || !isWider(column.type, type);
   for (const column of source?.columns ?? []) {
     const wanted = wantedOf(column.name);
-    const isAnew = wanted?.generated && (!column.generated || typesChange ||
+    const isAnew = wanted?.generated && (!column.generated || mustGo(column, wanted) ||
       flattenCondition(column.default ?? "") !== flattenCondition(wanted.default ?? ""));
     if (isAnew) anew.add(column.name);
     if (isAnew || changesType(column)) touched.add(column.name);
@@ -249,11 +250,14 @@ function diffIndexes({ source, target, anew }: TableChange): {
   kept: Set<string>;
   added: string[];
   uniques: Set<string>;
+  /** The new names of those that stay. */
+  renamed: Map<string, string>;
 } {
+  const renamed = new Map<string, string>();
   const kept = new Set<string>();
   const uniques = new Set<string>();
   if (source === undefined) {
-    return { kept, uniques, added: [...target?.indexes.values() ?? []] };
+    return { kept, uniques, renamed, added: [...target?.indexes.values() ?? []] };
   }
   const free = new Map([...source.indexes].map(([name, sql]) => [name, indexMeaning(sql)]));
   const added: string[] = [];
@@ -265,6 +269,7 @@ function diffIndexes({ source, target, anew }: TableChange): {
     else {
       free.delete(found);
       kept.add(found);
+      if (isMisnamed(found, name) && !target!.indexes.has(found)) renamed.set(found, name);
     }
   }
   const wanted = new Set(
@@ -285,12 +290,13 @@ function diffIndexes({ source, target, anew }: TableChange): {
     const sql = source.indexes.get(name)!;
     if (namesIn(sql).some((word) => anew.has(word))) {
       kept.delete(name);
-      added.push(sql);
+      added.push(renamed.has(name) ? target!.indexes.get(renamed.get(name)!)! : sql);
+      renamed.delete(name);
     }
     const { unique } = indexMeaning(sql);
     if (unique !== undefined) uniques.add(unique);
   }
-  return { kept, added, uniques };
+  return { kept, added, uniques, renamed };
 }
 
 /** The schemas and enums that the models bring, and the labels that an enum lacks. */
@@ -300,16 +306,6 @@ function diffTypes(from: SchemaDescription, to: SchemaDescription): string[] {
     if (sql.startsWith("CREATE SCHEMA") && !from.types?.has(name)) return [sql];
     if (wanted === undefined) return [];
     if (there === undefined) return [createEnum(sql)];
-    const gone = there.filter((label) => !wanted.includes(label));
-    if (gone.length > 0) {
-      throw new DatabaseError(
-        "bad_query",
-        `Cannot take ${
-          gone.join(", ")
-        } from the type ${name}: PostgreSQL's enums only grow; write ` +
-          "the migration by hand",
-      );
-    }
     return wanted.flatMap((label, at) => {
       if (there.includes(label)) return [];
       const next = wanted.slice(at).find((later) => there.includes(later));
@@ -504,13 +500,34 @@ function changeTable(
 const numbersItself = (column: ColumnDescription) =>
   column.identity === true || defaultOf(column) === "nextval";
 
-function dropIndexes(change: TableChange): string[] {
+/** Drops the indexes that go, and then renames those that stay. */
+function changeIndexes(change: TableChange): string[] {
   const { source, target } = change;
   if (source === undefined || target === undefined) return [];
-  const { kept } = diffIndexes(change);
-  return [...source.indexes.keys()].filter((name) => !kept.has(name)).map((name) =>
-    `DROP INDEX ${qualified({ ...source, name })}`
-  );
+  const { kept, renamed } = diffIndexes(change);
+  const index = (name: string) => `INDEX ${qualified({ ...source, name })}`;
+  return [
+    ...[...source.indexes.keys()].filter((name) => !kept.has(name)).map((name) =>
+      `DROP ${index(name)}`
+    ),
+    ...[...renamed].map(([old, name]) => `ALTER ${index(old)} RENAME TO ${quote(name)}`),
+  ];
+}
+
+/** The losses of unique indexes whose `lower()` or `upper()` falls back to a column's collation `C`. */
+function findNarrowedUniques(change: TableChange): string[] {
+  const { kept, added } = diffIndexes(change);
+  const bare = (sql: string) => indexMeaning(sql).meaning.replaceAll(/collate default|[() ]/g, "");
+  const isFolding = (sql: string) =>
+    /^CREATE UNIQUE .*(?:lower|upper)\(.* COLLATE "default"/.test(sql);
+  return [...change.source?.indexes ?? []].flatMap(([name, sql]) => {
+    const heir = added.find((other) => bare(other) === bare(sql) && !isFolding(other));
+    if (kept.has(name) || !isFolding(sql) || heir === undefined) return [];
+
+    const columns = change.target!.columns
+      .filter(({ name, collation }) => collation === '"C"' && namesIn(heir).includes(name));
+    return columns.map(({ name }) => guardLoss(change.table, `unique (${name}) ${ONLY_ASCII}`));
+  });
 }
 
 /** The statements that turn one schema into another. */
@@ -527,7 +544,15 @@ export async function diff(
     .map((key) => changeOf(key, middle.tables.get(key), to.tables.get(key)));
   const changes = new Map(all.map((change) => [change.table, change]));
   const gone = all.filter(({ target }) => target === undefined);
-  const losses = gone.map(({ table }) => `table ${table}`);
+  const losses = [
+    ...gone.map(({ table }) => `table ${table}`),
+    ...all.flatMap(findNarrowedUniques),
+  ];
+  const replaced = [...middle.types?.keys() ?? []].filter((name) =>
+    name.includes(REPLACED) && to.types?.has(name.replace(REPLACED, "")) && !to.types.has(name)
+  );
+  const withNewTypes = (sql: string) =>
+    replaced.reduce((text, name) => text.replaceAll(name, name.replace(REPLACED, "")), sql);
   const drops = droppedConstraints(changes);
   const dependents = liftDependents(middle, changes);
   const statements = [
@@ -538,13 +563,14 @@ export async function diff(
       `ALTER TABLE ${qualified(change.source!)} DROP CONSTRAINT ${quote(name)}`
     ),
     ...gone.map(({ source }) => `DROP TABLE ${qualified(source!)}`),
-    ...all.flatMap(dropIndexes),
+    ...all.flatMap(changeIndexes),
     ...all.flatMap((change) => changeTable(dialect, change, losses)),
     ...all.flatMap((
       change,
     ) => [...addConstraints(change, drops, false), ...diffIndexes(change).added]),
     ...all.flatMap((change) => addConstraints(change, drops, true)),
-    ...dependents.creates,
+    ...dependents.creates.map(withNewTypes),
+    ...replaced.map((name) => `DROP TYPE ${name}`),
   ];
   return { statements, losses };
 }
@@ -612,13 +638,15 @@ function changeColumn(
   const wasKey = table.columns.every((column) => column.primaryKey > 0 === (column === from));
   if (from.identity && !isNumbered && wasKey) change("DROP IDENTITY");
   if (from.type !== to.type || isCollated) {
-    if (content !== null && !to.generated && !isNumbered) {
+    if (content !== null && !to.generated && !isNumbered && !isSameBase(from.type, to.type)) {
       change("DROP DEFAULT");
       content = null;
     }
     const { collation } = to;
     const type = collation === undefined ? to.type : `${to.type} COLLATE ${collation}`;
-    const using = from.type === to.type ? "" : ` USING ${conversion(name, from.type, to.type)}`;
+    const using = from.type === to.type || to.generated
+      ? ""
+      : ` USING ${conversion(name, from.type, to.type)}`;
     change(`TYPE ${type}${using}`);
     if (isNumbered && from.sequence) result.push(`ALTER SEQUENCE ${from.sequence} AS ${to.type}`);
   }

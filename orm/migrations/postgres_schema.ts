@@ -1,7 +1,6 @@
 import { introspect as readCatalog } from "./_postgres_catalog.ts";
 import { diff, ownSequences } from "./postgres_diff.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
-import { BEGIN, LOCK_CLASS, PostgresLock } from "./_postgres_lock.ts";
 import { PostgresTrial } from "./_postgres_trial.ts";
 import { seeingAllRows } from "./_all_rows.ts";
 import { findRecreations } from "./_recreations.ts";
@@ -105,8 +104,6 @@ function keepingNow(from: SchemaDescription, to: SchemaDescription): SchemaDescr
   return { ...to, tables: new Map(tables) };
 }
 
-const LOCK_KEY = `${LOCK_CLASS}, hashtext(current_schema())`;
-
 /** The part of PostgreSQL's dialect that reads and changes schemas, with the place of its trials. */
 export const postgresSchema = (
   dialect: Dialect,
@@ -123,12 +120,5 @@ export const postgresSchema = (
       renames,
       (statements) => describeAfter(scratch, connection, from, statements),
     ),
-
-  async lock(connection) {
-    const lock = await PostgresLock.take(connection);
-    return () => lock.release();
-  },
-  // Behind a pooler only a transaction can hold the lock.
-  begin: `${BEGIN}; SELECT pg_advisory_xact_lock(${LOCK_KEY})`,
   apply,
 });

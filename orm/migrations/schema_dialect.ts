@@ -26,10 +26,6 @@ export interface SchemaDialect {
     to: SchemaDescription,
     renames: Renames,
   ): Promise<SchemaDiff>;
-  /** Takes the lock of migrations, or waits for it; returns a function that releases it. */
-  lock(connection: DriverConnection): Promise<() => Promise<void>>;
-  /** The statement that starts a step. */
-  readonly begin: string;
   /**
    * Runs a step's text within its transaction, and checks what it must not break. `history` are the texts
    * of the steps applied so far: what none of them made was made by hand. A trial has none.

@@ -1,3 +1,4 @@
+import { renameEnums } from "./_enum_values.ts";
 import { qualified } from "../sql_text/sql_tokens.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -29,12 +30,15 @@ export const REBASED = "/* rebased */";
 /** Marks an ADD COLUMN that is skipped if the column exists. Only rebasing writes it, never a file. */
 export const UNLESS_PRESENT = "-- unless present\n";
 
-/** The losses that a migration's text names. */
-export function lossesOf(text: string): string[] {
-  return text.split(/\r?\n/).filter((line) => line.startsWith(LOSS)).map((line) =>
-    line.slice(LOSS.length)
-  );
+/** The rest of each line that begins with `mark`. */
+export function recordsIn(text: string, mark: string): string[] {
+  if (!text.includes(mark)) return [];
+  return text.trimStart().split(/\r?\n/).filter((line) => line.startsWith(mark))
+    .map((line) => line.slice(mark.length).trim());
 }
+
+/** The losses that a migration's text names. */
+export const lossesOf = (text: string): string[] => recordsIn(text, LOSS);
 
 /**
  * The text of a file for these statements.
@@ -68,7 +72,7 @@ export async function read(
 }
 
 /**
- * The statements that rename tables and columns.
+ * The statements that rename tables, columns and the labels of native enums.
  *
  * @throws {DatabaseError} With code `bad_query` if one names something that does not exist.
  */
@@ -76,9 +80,10 @@ export function renameStatements(
   dialect: Dialect,
   from: SchemaDescription,
   to: SchemaDescription,
-  { tables = {}, columns = {} }: Renames,
+  renames: Renames,
 ): string[] {
-  const statements: string[] = [];
+  const { tables = {}, columns = {} } = renames;
+  const statements = renameEnums(from, to, renames);
   const quote = (name: string) => dialect.identifier(name);
   for (const [old, name] of Object.entries(tables)) {
     const [source, target] = [from.tables.get(old), to.tables.get(name)];
@@ -106,6 +111,11 @@ export function renameStatements(
     statements.push(`ALTER TABLE ${place} RENAME COLUMN ${quote(old)} TO ${quote(name)}`);
   }
   return statements;
+}
+
+/** Whether an index has a default name that its table and columns no longer give it. */
+export function isMisnamed(name: string, wanted: string): boolean {
+  return name !== wanted && name.endsWith("_index") && wanted.endsWith("_index");
 }
 
 /** Names and values changed for each other. */
@@ -159,19 +169,23 @@ export function splitNewLabels(text: string): { early: string[]; rest: string } 
   return { early: added.map(([one]) => one.replace(" ADD VALUE ", "$&IF NOT EXISTS ")), rest };
 }
 
+const REPLACES_TYPE = /\bDROP TYPE\b|\bALTER TYPE \S+ RENAME TO\b/i;
+
 /** Moves added labels into the definitions of their enums, for a trial that is one transaction. */
 export function withLabelsFromStart(texts: readonly string[]): string[] {
   const result = [...texts];
-  if (texts.some((text) => /\bDROP TYPE\b|\bALTER TYPE \S+ RENAME\b/i.test(text))) return result;
   for (const [at, text] of texts.entries()) {
     for (const [statement, type, label, next] of text.matchAll(ADD_LABEL)) {
       const head = `CREATE TYPE ${type} AS ENUM (`;
-      const first = result.findIndex((one) => one.includes(head));
-      if (first < 0) continue;
+      const first = result.slice(0, at + 1).findLastIndex((one) => one.includes(head));
+      const between = texts.slice(first + 1, at + 1);
+      if (first < 0 || between.some((text) => REPLACES_TYPE.test(text))) continue;
       const [before, list] = result[first]!.split(head) as [string, string];
       const written = new RegExp(`^${LABEL}(?:, ${LABEL})*`).exec(list)?.[0];
       if (written === undefined) continue;
       const labels: string[] = [...written.match(new RegExp(LABEL, "g"))!];
+      // A label may have been renamed in between.
+      if (labels.includes(label!) || (next !== undefined && !labels.includes(next))) continue;
       labels.splice(next === undefined ? labels.length : labels.indexOf(next), 0, label!);
       const rest = result[first]!.slice(before.length + head.length + written.length);
       result[first] = before + head + labels.join(", ") + rest;
@@ -179,4 +193,19 @@ export function withLabelsFromStart(texts: readonly string[]): string[] {
     }
   }
   return result;
+}
+
+/** A down migration that fails, and says why in its text. */
+export function noWayBack(reason: string): SchemaDiff {
+  return {
+    statements: [`SELECT "${reason.replaceAll('"', '""')}" FROM "there is no way back"`],
+    losses: [],
+  };
+}
+
+const NO_WAY_BACK = /^SELECT "(?<reason>(?:[^"]|"")*)" FROM "there is no way back"/m;
+
+/** The reason in a text of {@linkcode noWayBack}; `undefined` for any other text. */
+export function whyNoWayBack(text: string): string | undefined {
+  return NO_WAY_BACK.exec(text)?.groups?.reason?.replaceAll('""', '"');
 }
