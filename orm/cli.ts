@@ -47,9 +47,14 @@ import {
   compareGuards,
   compareWithModels,
   makesModels,
-} from "./migrations/check_database.ts";
-import { hiddenTables, keptWithoutModel, leftOut, otherSchemas } from "./migrations/left_out.ts";
-import { harmOf, LossError, suggestRemedy } from "./migrations/losses.ts";
+} from "./migrations/check/check_database.ts";
+import {
+  hiddenTables,
+  keptWithoutModel,
+  leftOut,
+  otherSchemas,
+} from "./migrations/schema/left_out.ts";
+import { harmOf, LossError, suggestRemedy } from "./migrations/text/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 import { environmentPassword } from "./wire/environment.ts";
 import { parseConnectionUrl } from "./wire/connection_url.ts";

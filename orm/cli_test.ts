@@ -44,8 +44,7 @@ ifAllowed.test("`main()` generates, applies, checks and takes back migrations", 
     assertEquals((await migrate("up", "--dry-run")).lines, ["would have applied 0001_start"]);
     assertEquals(await migrate("up"), { code: 0, lines: ["applied 0001_start"] });
     assertEquals((await migrate("check")).code, 0);
-    assertEquals((await migrate("down")).code, 1);
-    assertEquals((await migrate("down", "--allow-loss")).lines, ["took back 0001_start"]);
+    assertEquals((await migrate("down")).lines, ["took back 0001_start"]);
     assertEquals((await running("introspect", database)).lines.length, 1);
   } finally {
     await Deno.remove(folder, { recursive: true });
@@ -145,11 +144,11 @@ ifAllowed.test("`main()` adopts a database, pushes models to it, and makes no fi
   assertStringIncludes((await migrate("down", "--allow-loss")).lines[0]!, "no way back");
   await Deno.writeTextFile(
     `${folder}/m/0002_drop.up.sql`,
-    "-- loses: table tasks\nDROP TABLE tasks;",
+    "-- loses: all tasks\nDROP TABLE tasks;",
   );
   await Deno.writeTextFile(`${folder}/m/0002_drop.down.sql`, "");
   assertEquals((await migrate("up", "--allow-loss-of", "table other")).code, 1);
-  assertEquals((await migrate("up", "--allow-loss-of", "table tasks")).lines, [
+  assertEquals((await migrate("up", "--allow-loss-of", "all tasks")).lines, [
     "applied 0002_drop",
   ]);
   await Deno.remove(folder, { recursive: true });
@@ -434,16 +433,20 @@ ifAllowed.test("`migrate up --allow-newer` accepts the database of a newer relea
   assertStringIncludes(lines[0]!, "0002_a");
 });
 
-ifAllowed.test("`migrate up` refuses a loss before it applies anything, and names the flag", async () => {
+ifAllowed.test("`migrate generate` asks for consent to a loss, and `up` then needs no flag", async () => {
   using folder = temporaryFolder();
   await running("migrate", "generate", "start", ...projectWith(folder.path, "name: orm.text()"));
   const flags = projectWith(folder.path, "");
-  await running("migrate", "generate", "drop", ...flags);
+  assertStringIncludes((await running("migrate", "generate", ...flags)).lines[0]!, "a title");
 
-  const { code, lines } = await running("migrate", "up", ...flags);
+  const { code, lines } = await running("migrate", "generate", "drop", ...flags);
   assertEquals([code, lines.length], [1, 1]);
   assertStringIncludes(lines[0]!, "0002_drop");
   assertStringIncludes(lines[0]!, '--allow-loss-of "column users.name"');
+
+  await running("migrate", "generate", "drop", "--allow-loss", ...flags);
+  const { lines: applied } = await running("migrate", "up", ...flags);
+  assertEquals(applied, ["applied 0001_start", "applied 0002_drop"]);
 });
 
 ifAllowed.test("`migrate check` introduces the statements that the models need", async () => {

@@ -174,7 +174,7 @@ export {
   mergeMigrations,
   type MigrationBranches,
   type MigrationConflict,
-} from "./migrations/branches.ts";
+} from "./migrations/merge/branches.ts";
 export {
   checkSchema,
   describeMigrations,
@@ -182,11 +182,11 @@ export {
   diffSchemas,
   introspect,
   type IntrospectOptions,
-} from "./migrations/introspect.ts";
-export { modelSource, type ModelSourceOptions } from "./migrations/model_source.ts";
-export { adoptDatabase, type AdoptOptions } from "./migrations/adopt.ts";
-export { generateMigration } from "./migrations/_generate.ts";
-export { pushSchema } from "./migrations/push.ts";
+} from "./migrations/schema/introspect.ts";
+export { modelSource, type ModelSourceOptions } from "./migrations/schema/model_source.ts";
+export { adoptDatabase, type AdoptOptions } from "./migrations/apply/adopt.ts";
+export { generateMigration } from "./migrations/generate/generate.ts";
+export { pushSchema } from "./migrations/apply/push.ts";
 export type {
   GenerateOptions,
   MigrateDownOptions,
@@ -200,7 +200,7 @@ export {
   migrateUpWithoutEngine,
   type MigrationStatus,
   migrationStatus,
-} from "./migrations/migrate.ts";
+} from "./migrations/apply/migrate.ts";
 export type { Migration } from "./migrations/migration.ts";
 export { migrationText } from "./migrations/schema_diff.ts";
 export { readMigrations, writeMigration } from "./migrations/migration_files.ts";

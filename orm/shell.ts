@@ -5,10 +5,10 @@ import { ScriptReader, type ScriptStep } from "./sql_text/statements.ts";
 import type { DriverConnection, DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Database } from "./database.ts";
-import { introspect } from "./migrations/introspect.ts";
+import { introspect } from "./migrations/schema/introspect.ts";
 import type { SchemaDescription, TableDescription } from "./ddl/schema_description.ts";
 import { raw } from "./sql.ts";
-import { schemaDialectOf } from "./migrations/schema_dialect.ts";
+import { schemaDialectOf } from "./migrations/schema/schema_dialect.ts";
 import { copyInOf } from "./postgres/pool_driver.ts";
 
 /** What opens a transaction, ends it, and what is a setting of the session. */

@@ -62,7 +62,7 @@ export const SUITE_USES: readonly SuiteUse[] = [
   { folder: "porsager_postgres", usedBy: "orm/wire/porsager_conformance_test.ts" },
   { folder: "libpq_pipeline", usedBy: "orm/wire/pipeline_conformance_test.ts" },
   { folder: "sample_databases", usedBy: "orm/tests/samples_conformance_test.ts" },
-  { folder: "migration_folders", usedBy: "orm/migrations/projects_conformance_test.ts" },
+  { folder: "migration_folders", usedBy: "orm/migrations/tests/projects_conformance_test.ts" },
   { folder: "compose", usedBy: "cloud/compose/up_conformance_test.ts" },
   { folder: "sql", usedBy: "servers/postgres/conformance/sql_conformance_test.ts" },
 ];

@@ -24,7 +24,9 @@ import {
 import {
   asUser,
   type InitTarget,
+  isOrmFolder,
   migrate,
+  migrateWithOrm,
   runInitScriptsOn,
   type ScriptSession,
   type ServerFiles,
@@ -270,7 +272,10 @@ export async function runFirstStart(
       });
     await warnOfOverridden(server.postmaster, context);
   }
-  if (typeof migrations === "string") await migrate(asUser(server, settings), database, migrations);
+  if (typeof migrations === "string") {
+    if (isOrmFolder(migrations)) await migrateWithOrm(server, settings, migrations);
+    else await migrate(asUser(server, settings), database, migrations);
+  }
   if (isFilled) await redirectStoredLinks(server.postmaster, context);
 
   const isDone = migrations !== true && !settings.prepare;

@@ -7,7 +7,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
-import { fingerprint } from "../migrations/introspect.ts";
+import { fingerprint } from "../migrations/schema/introspect.ts";
 import * as orm from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { Project } from "./_test_project.ts";

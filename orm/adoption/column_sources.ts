@@ -1,8 +1,8 @@
-import { labelsOf } from "../migrations/_enum_values.ts";
+import { labelsOf } from "../migrations/generate/enum_values.ts";
 import { affinityOf, type ParsedColumn } from "../sqlite/sqlite_table.ts";
-import { isTimeType } from "../migrations/held_kinds.ts";
+import { isTimeType } from "../migrations/check/held_kinds.ts";
 import type { ValueKind } from "../values/value_kind.ts";
-import type { ModelSourceOptions } from "../migrations/model_source.ts";
+import type { ModelSourceOptions } from "../migrations/schema/model_source.ts";
 import { normalize } from "../sql_text/sql_tokens.ts";
 import { elementOf } from "../values/encode.ts";
 import type { ColumnDescription, SchemaDescription } from "../ddl/schema_description.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { columnDefinition, isText } from "../migrations/postgres_diff.ts";
+import { columnDefinition, isText } from "../migrations/generate/postgres_diff.ts";
 import { collateClause } from "../ddl/schema_sql.ts";
 import type { Dialect } from "../dialect.ts";
 import { infoOf, type TableBase } from "../table.ts";

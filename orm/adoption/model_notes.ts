@@ -1,13 +1,13 @@
 /** Says what introspection has guessed, and what it cannot see of the previous ORM's models. */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { builderOf, chosenKind, postgresType, sqliteType } from "./column_sources.ts";
-import type { ModelSourceOptions } from "../migrations/model_source.ts";
+import type { ModelSourceOptions } from "../migrations/schema/model_source.ts";
 import type {
   ColumnDescription,
   SchemaDescription,
   TableDescription,
 } from "../ddl/schema_description.ts";
-import { isTimeType } from "../migrations/held_kinds.ts";
+import { isTimeType } from "../migrations/check/held_kinds.ts";
 import { columnNamed, parseTable } from "../sqlite/sqlite_table.ts";
 
 const UPDATED = /^(?:last|date)?_?(?:updated?|modified|changed)_?(?:at|on|date|time)?$/i;

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { running } from "../migrations/_test_untouched.ts";
+import { running } from "../migrations/tests/_test_untouched.ts";
 import * as orm from "../mod.ts";
 import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";

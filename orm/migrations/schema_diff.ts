@@ -1,4 +1,4 @@
-import { renameEnums } from "./_enum_values.ts";
+import { renameEnums } from "./generate/enum_values.ts";
 import { qualified } from "../sql_text/sql_tokens.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";

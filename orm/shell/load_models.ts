@@ -5,7 +5,7 @@ import { listDenoConfigs } from "../../_internal/cli/deno_project.ts";
 import { isPermitted, optionalVariable } from "../../_internal/permissions.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { isDeno } from "../../_internal/runtime.ts";
-import { checkModelFiles } from "../migrations/check_model_files.ts";
+import { checkModelFiles } from "../migrations/check/check_model_files.ts";
 
 /** Set for the project's copy of the command. It holds the words that the user has typed. */
 const TYPED_COMMAND = "GROUNDWORK_ORM_COMMAND";

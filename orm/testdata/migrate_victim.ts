@@ -4,7 +4,7 @@
  * the third.
  */
 import type { Driver, DriverConnection } from "../driver.ts";
-import { migrateUp } from "../migrations/migrate.ts";
+import { migrateUp } from "../migrations/apply/migrate.ts";
 import type { Migration } from "../migrations/migration.ts";
 import { Database } from "../database.ts";
 import { statementsIn } from "../sql_text/statements.ts";

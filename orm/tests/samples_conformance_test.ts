@@ -18,7 +18,7 @@ import {
   open,
   sql,
 } from "../mod.ts";
-import { fingerprint } from "../migrations/introspect.ts";
+import { fingerprint } from "../migrations/schema/introspect.ts";
 import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { modelsIn, roundTrip, sourceOf } from "../testdata/round_trip.ts";

@@ -17,6 +17,9 @@ const DOWN_SECTION = /^--\s*(?:migrate:down|\+goose\s+down|\+migrate\s+down|down
 /** The files that Prisma and Diesel put into a folder for each migration. */
 const FILES_IN_FOLDER = ["migration.sql", "up.sql"];
 
+/** The comments that the ORM writes into the up files, or the down files, that it generates. */
+const ORM_COMMENT = /^-- (?:generated v\d+|declares rules v\d+|loses): /m;
+
 export interface Migration {
   path: string;
   sql: string;
@@ -74,6 +77,15 @@ export function readMigrations(folder: string): Migration[] {
   }
 }
 
+/** Whether the ORM has generated any of a folder's migrations. Throws like {@linkcode readMigrations}. */
+export function isOrmFolder(folder: string): boolean {
+  const paths = readMigrations(folder).map(({ path }) => path);
+  return paths.every((path) => path.endsWith(".up.sql")) &&
+    paths.flatMap((path) => [path, path.replace(/up\.sql$/, "down.sql")])
+      .some((path) => existsSync(path) && ORM_COMMENT.test(readFileSync(path, "utf8")));
+}
+
+/** Runs another tool's migrations, each as one script. */
 export async function migrate(
   target: ScriptTarget,
   database: string,

@@ -2,7 +2,8 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { join } from "@std/path";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Engine } from "../../../servers/postgres/mod.ts";
-import { migrate, readMigrations } from "./_migrations.ts";
+import { runOrmMigrations } from "./init_scripts.ts";
+import { isOrmFolder, migrate, readMigrations } from "./_migrations.ts";
 import { folderWith } from "../../testing/_test_folder.ts";
 import { TestServiceError } from "../../drivers/test_service_error.ts";
 
@@ -68,4 +69,19 @@ ifAllowed.test("migrate() runs a dump, and a migration that turns transactions o
   await migrate(engine, "postgres", folder.path);
   await using session = engine.session({ database: "postgres" });
   assertEquals((await session.query("SELECT sum(n)::int FROM t")).rows, [{ sum: 7 }]);
+});
+
+ifAllowed.test("A folder of the ORM's runs as `migrate up` runs it", async () => {
+  using folder = folderWith({
+    "0001_a.up.sql": "-- generated v1: for postgres\nCREATE TABLE t (n bigint);",
+    "0002_b.up.sql": "COMMIT;\n\nCREATE INDEX CONCURRENTLY t_n_index ON t USING btree (n);",
+  });
+  using foreign = folderWith({ "1_a.up.sql": "SELECT 1" });
+  assertEquals(isOrmFolder(folder.path), true);
+  assertEquals(isOrmFolder(foreign.path), false);
+
+  await using engine = await Engine.open();
+  await runOrmMigrations(engine, {}, folder.path);
+  const { rows } = await engine.query("SELECT name FROM _migrations ORDER BY 1");
+  assertEquals(rows, [{ name: "0001_a" }, { name: "0002_b" }]);
 });

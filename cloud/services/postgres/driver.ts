@@ -24,7 +24,7 @@ import {
 } from "./definition.ts";
 import { finish } from "./_idle_work.ts";
 import { confineTestLinks } from "./_links.ts";
-import { migrate } from "./_migrations.ts";
+import { isOrmFolder, migrate } from "./_migrations.ts";
 import { asUser, ScriptError } from "./_script.ts";
 import { type PostgresContext, PostgresServer } from "./_server.ts";
 import { createDatabases, engineOptionsOf } from "./_setup.ts";
@@ -36,6 +36,7 @@ const SNAPSHOTS = new URL("./_snapshots.ts", import.meta.url);
 /** The part of `init_scripts.ts` that the driver calls. Its own types would bring all of its files. */
 interface InitScripts {
   runInitScripts(...args: Parameters<typeof runScripts>): Promise<void>;
+  runOrmMigrations(engine: Engine, settings: PostgresSettings, folder: string): Promise<void>;
 }
 
 /** A test's author sees all that an engine in memory has to say. */
@@ -89,7 +90,10 @@ async function openInMemory(context: PostgresContext): Promise<Engine> {
     });
   }
   const { migrations, prepare } = settings;
-  if (typeof migrations === "string") {
+  if (typeof migrations === "string" && isOrmFolder(migrations)) {
+    const { runOrmMigrations }: InitScripts = await import(INIT_SCRIPTS.href);
+    await runOrmMigrations(engine, settings, migrations);
+  } else if (typeof migrations === "string") {
     await migrate(asUser(engine, settings), loginOf(settings).database, migrations).catch(
       noteRefusedScript,
     );

@@ -1,4 +1,4 @@
-/** The init scripts of our engine. */
+/** The init scripts of our engine, and the ORM's migrations. */
 import type { Socket } from "node:net";
 import { NodeStream } from "../../../_internal/net/byte_stream.ts";
 import { isWindows } from "../../../_internal/platform.ts";
@@ -7,6 +7,7 @@ import { type Engine, EngineServer } from "../../../servers/postgres/mod.ts";
 import { noteRefusal } from "../../drivers/refusals.ts";
 import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import type { InitTarget } from "./_init_target.ts";
+import { migrateWithOrm } from "./_orm_migrations.ts";
 import type { ScriptOutput } from "./_psql.ts";
 import { runInitScriptsOn } from "./_run_init_scripts.ts";
 import { applyServerFiles, readServerFiles } from "./_server_files.ts";
@@ -55,4 +56,13 @@ export function runInitScripts(
   output: ScriptOutput,
 ): Promise<void> {
   return runInitScriptsOn(targetOf(engine, settings), settings, output);
+}
+
+/** Applies a folder of the ORM's to an engine. */
+export function runOrmMigrations(
+  engine: Engine,
+  settings: PostgresSettings,
+  folder: string,
+): Promise<void> {
+  return migrateWithOrm(targetOf(engine, settings), settings, folder);
 }

@@ -10,7 +10,8 @@ export {
   stringAt,
   typeOf,
 } from "./_messages.ts";
-export { migrate } from "./_migrations.ts";
+export { isOrmFolder, migrate } from "./_migrations.ts";
+export { migrateWithOrm } from "./_orm_migrations.ts";
 export { runInitScriptsOn } from "./_run_init_scripts.ts";
 export { asUser, ScriptError, type ScriptSession, StatementError } from "./_script.ts";
 export { agreeOnTls, SSL_REQUEST } from "./_ssl_request.ts";
