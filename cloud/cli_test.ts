@@ -82,19 +82,21 @@ Deno.test("`formatServices()` shortens nothing in a narrow table", () => {
 });
 
 ifAllowed.test("the command line says how it is used (e2e) (Deno)", async () => {
-  const [help, none, unknown, operand, misspelt, bad] = await Promise.all([
+  const [help, none, unknown, operand, misspelt, bad, migrate] = await Promise.all([
     run(["--help"]),
     run([]),
     run(["statsu"]),
     run(["backup", "--data", "nowhere"]),
     run(["start", "--password-flie", "x"]),
     run(["start", "--port", "many"]),
+    run(["migrate", "up"]),
   ]);
   assertEquals(help.code, 0);
   assertStringIncludes(help.stdout, "Permissions: --allow-net --allow-read --allow-write");
   const mistakes = [
     [none, "A command is missing: up, down, exe"],
     [unknown, 'Unknown command "statsu". Did you mean "status"? See '],
+    [migrate, 'Unknown command "migrate". Did you mean "orm migrate"? See '],
     [operand, "backup needs the name of a file to write. See "],
     [misspelt, 'Unknown option "--password-flie". Did you mean "--password-file"? See '],
     [

@@ -449,6 +449,24 @@ ifAllowed.test("`migrate generate` asks for consent to a loss, and `up` then nee
   assertEquals(applied, ["applied 0001_start", "applied 0002_drop"]);
 });
 
+ifAllowed.test("`migrate check` and `generate` say how to keep a unique rule for all letters", async () => {
+  using folder = temporaryFolder();
+  const modelWith = (call: string) =>
+    `a: orm.text() }, (t) => ({
+    indexes: [{ name: "k", unique: true, columns: [${call}] }] })); void ({`;
+  const first = projectWith(folder.path, modelWith("orm.lower(t.a)"));
+  await running("migrate", "generate", "start", ...first);
+  await running("migrate", "up", ...first);
+
+  const flags = projectWith(folder.path, modelWith("orm.sql`lower(${t.a})`"));
+  for (const command of [["check"], ["generate", "next"]]) {
+    const { code, lines } = await running("migrate", ...command, ...flags);
+    assertEquals(code, 1);
+    assertStringIncludes(lines.at(-1)!, "guard users: unique (a) ignores only the case of A to Z.");
+    assertStringIncludes(lines.at(-1)!, "the builder lower()");
+  }
+});
+
 ifAllowed.test("`migrate check` introduces the statements that the models need", async () => {
   using folder = temporaryFolder();
   await running("migrate", "push", ...projectWith(folder.path, "name: orm.text()"));

@@ -41,7 +41,7 @@ import { refuseNewOwnFunctions } from "../../sqlite/own_functions.ts";
 import { sqliteDialect } from "../../sqlite/sqlite_dialect.ts";
 import { DatabaseError } from "../../errors.ts";
 import type { Migration } from "../migration.ts";
-import type { Renames, SchemaDescription, SchemaDiff } from "../../ddl/schema_description.ts";
+import type { Renames, SchemaDescription } from "../../ddl/schema_description.ts";
 
 const ADDS_LABEL = /^ALTER TYPE (?<type>.*?) ADD VALUE '(?<label>(?:[^']|'')*)'/m;
 

@@ -1,6 +1,5 @@
 import { flattenCondition, withoutCasts } from "../text/printed_text.ts";
 import { labelsOf, REPLACED } from "./enum_values.ts";
-import { guardLoss, ONLY_ASCII } from "../text/losses.ts";
 import { isMisnamed, keyOf, refuseWithoutValue, renameStatements } from "../schema_diff.ts";
 import {
   namesIn,
@@ -513,22 +512,6 @@ function changeIndexes(change: TableChange): string[] {
   ];
 }
 
-/** The losses of unique indexes whose `lower()` or `upper()` falls back to a column's collation `C`. */
-function findNarrowedUniques(change: TableChange): string[] {
-  const { kept, added } = diffIndexes(change);
-  const bare = (sql: string) => indexMeaning(sql).meaning.replaceAll(/collate default|[() ]/g, "");
-  const isFolding = (sql: string) =>
-    /^CREATE UNIQUE .*(?:lower|upper)\(.* COLLATE "default"/.test(sql);
-  return [...change.source?.indexes ?? []].flatMap(([name, sql]) => {
-    const heir = added.find((other) => bare(other) === bare(sql) && !isFolding(other));
-    if (kept.has(name) || !isFolding(sql) || heir === undefined) return [];
-
-    const columns = change.target!.columns
-      .filter(({ name, collation }) => collation === '"C"' && namesIn(heir).includes(name));
-    return columns.map(({ name }) => guardLoss(change.table, `unique (${name}) ${ONLY_ASCII}`));
-  });
-}
-
 /** `default(now())` in both of its stored forms: plain, and cut to milliseconds. */
 const NOW = /^(?:CURRENT_TIMESTAMP|date_trunc\('milliseconds'(?:::text)?, CURRENT_TIMESTAMP\))$/;
 
@@ -561,10 +544,7 @@ export async function diffPostgres(
     .map((key) => changeOf(key, middle.tables.get(key), to.tables.get(key)));
   const changes = new Map(all.map((change) => [change.table, change]));
   const gone = all.filter(({ target }) => target === undefined);
-  const losses = [
-    ...gone.map(({ table }) => `table ${table}`),
-    ...all.flatMap(findNarrowedUniques),
-  ];
+  const losses = gone.map(({ table }) => `table ${table}`);
   const replaced = [...middle.types?.keys() ?? []].filter((name) =>
     name.includes(REPLACED) && to.types?.has(name.replace(REPLACED, "")) && !to.types.has(name)
   );

@@ -118,8 +118,8 @@ async function introspect(connection: DriverConnection): Promise<SchemaDescripti
 }
 
 /**
- * What ALTER TABLE cannot do is done by building the table anew (SQLite's "Making Other Kinds Of
- * Table Schema Changes").
+ * Finds the statements that turn one schema into another. Where ALTER TABLE cannot, they build the
+ * table anew (SQLite's "Making Other Kinds Of Table Schema Changes").
  */
 export async function diffSqlite(
   dialect: Dialect,

@@ -2,7 +2,7 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import "../../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import * as orm from "../../mod.ts";
-import { DatabaseError, generateMigration, migrateUp, sql, table, text } from "../../mod.ts";
+import { DatabaseError, generateMigration, migrateUp, table, text } from "../../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { checkBypasses } from "../check/check_database.ts";
 
@@ -130,16 +130,6 @@ onBoth("A value is removed from enumerations once no row has it", async (db, adv
   await db.update(before).set({ tags: ["open"] }).all().run();
   await advance([tickets("open")]);
   await assertRejects(() => db.insert(before).values({ native: "done" }).run(), DatabaseError);
-});
-
-postgresTest("A unique index that falls back to the collation C names its remedy", async () => {
-  await using db = orm.open(await cluster.createDatabase());
-  await db.script(`CREATE TABLE t (a text COLLATE "C");
-    CREATE UNIQUE INDEX k ON t (lower(a COLLATE "default"))`);
-  const model = table("t", { a: text() }, () => ({
-    indexes: [{ name: "k", unique: true, columns: [sql`lower(a)`] }],
-  }));
-  await assertRejects(() => orm.pushSchema(db, [model]), DatabaseError, "the builder lower()");
 });
 
 postgresTest(
