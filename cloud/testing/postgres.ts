@@ -1,7 +1,7 @@
 /**
  * PostgreSQL for tests, without the other servers. `@groundwork/std/testing` exports the same function.
- * From JSR, Deno downloads the code for `init`, `initScripts` and an installed server when a test
- * needs it.
+ * From JSR, Deno downloads the code for `init`, `initScripts`, the ORM's migrations and an installed
+ * server when a test needs it.
  *
  * @example
  * ```ts
