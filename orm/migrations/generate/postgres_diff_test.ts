@@ -2,7 +2,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseError } from "../../errors.ts";
 import { postgresDialect } from "../../postgres/postgres_dialect.ts";
-import { diff } from "./postgres_diff.ts";
+import { diffPostgres } from "./postgres_diff.ts";
 import { modelSource } from "../schema/model_source.ts";
 import type {
   ColumnDescription,
@@ -63,7 +63,13 @@ function schemaOf(text: string, others: OtherDescription[] = []): SchemaDescript
 
 async function changes(from: SchemaDescription, to: string, renames: Renames = {}) {
   const target = schemaOf(to);
-  const result = await diff(postgresDialect, from, target, renames, () => Promise.resolve(target));
+  const result = await diffPostgres(
+    postgresDialect,
+    from,
+    target,
+    renames,
+    () => Promise.resolve(target),
+  );
   const short = (sql: string) =>
     sql.replaceAll('"', "").replace(/^ALTER TABLE t |COLUMN |(?<=^SELECT).*/gs, "");
   return { text: result.statements.map(short).join("; "), losses: result.losses };
@@ -163,14 +169,14 @@ const CHANGES: [from: string, to: string, statements: string][] = [
   ],
 ];
 
-Deno.test("`diff()` for PostgreSQL changes what differs, and nothing else", async () => {
+Deno.test("`diffPostgres()` for PostgreSQL changes what differs, and nothing else", async () => {
   for (const [from, to, statements] of CHANGES) {
     assertEquals((await changes(schemaOf(from), to)).text, statements, `${from} to ${to}`);
     assertEquals((await changes(schemaOf(from), from)).text, "", from);
   }
 });
 
-Deno.test("`diff()` for PostgreSQL names a loss unless the new type holds every value", async () => {
+Deno.test("`diffPostgres()` for PostgreSQL names a loss unless the new type holds every value", async () => {
   const cases = `integer < bigint; real < double precision; uuid < text; numeric(4,1) < numeric
     numeric(4,1) < numeric(5,2); numeric(4,1) < numeric(5,1); character varying(3) < character varying(4)
     timestamp(3) with time zone < timestamp with time zone; numeric(4,1) <> numeric(4,2)
@@ -186,7 +192,7 @@ Deno.test("`diff()` for PostgreSQL names a loss unless the new type holds every 
   assertEquals(losses, ["table u", "column t.a", "column t.c"]);
 });
 
-Deno.test("`diff()` for PostgreSQL lifts only what uses a column whose type changes", async () => {
+Deno.test("`diffPostgres()` for PostgreSQL lifts only what uses a column whose type changes", async () => {
   const other = (type: string, table: string, sql: string) => ({ type, table, sql });
   const from = schemaOf("a real; b real | a real", [
     other("view", "v", "CREATE VIEW v AS SELECT a FROM t"),
@@ -205,7 +211,7 @@ Deno.test("`diff()` for PostgreSQL lifts only what uses a column whose type chan
   ]);
 });
 
-Deno.test("`diff()` refuses a rename whose old or new name does not fit", async () => {
+Deno.test("`diffPostgres()` refuses a rename whose old or new name does not fit", async () => {
   const from = schemaOf("a int; b int | a int");
   for (
     const renames of [
