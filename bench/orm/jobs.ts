@@ -1,8 +1,8 @@
 /**
  * Jobs beside graphile-worker and pg-boss, on a private PostgreSQL. Each way works off a backlog of
- * empty jobs in a process of its own, and is charged the CPU time of that process and of the whole
+ * jobs that do nothing, in a process of its own, and is charged the CPU time of that process and of the whole
  * server, until the last job is recorded as done. The ways take turns, and the table has the medians.
- * It needs Linux.
+ * Only ours validates each input, with zod. It needs Linux.
  *
  * The delay from commit to start is measured with idle workers, which take turns job by job, so that
  * other load on the machine affects them alike.

@@ -1,19 +1,26 @@
 /** One run of a job, as its handler sees it. */
-import { checkOptions } from "../../_internal/options.ts";
-import { GUARDS_TRANSACTION } from "../base/options.ts";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { checkOptions, checkValue } from "../../_internal/options.ts";
+import { BAD_QUERY, GUARDS_TRANSACTION } from "../base/options.ts";
 import type { Database } from "../database.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Transaction } from "../transaction.ts";
+import type { Claim } from "./_claims.ts";
+import { DURATION } from "./_definition.ts";
+import type { Gate } from "./_gate.ts";
+import type { Leases } from "./_leases.ts";
 import { handleOf } from "./_origin.ts";
-import type { Claim, Store } from "./_store.ts";
 import type { JobContext } from "./types.ts";
 
 /** The part of a worker that its jobs need. */
-export interface Site {
+export interface Host {
   readonly db: Database;
-  readonly store: Store;
-  readonly leaseMs: number;
+  readonly leases: Leases;
+  readonly gate: Gate;
 }
+
+/** The job whose handler the code now running belongs to, if that job has a key. */
+export const KEY_HOLDER: AsyncLocalStorage<Claim> = new AsyncLocalStorage();
 
 type Options = Parameters<JobContext["transaction"]>[1];
 
@@ -36,12 +43,14 @@ export class Attempt {
   isCommitted = false;
   /** The handler's transaction, while it is open. It never rejects. */
   open: Promise<unknown> | undefined;
-  readonly #site: Site;
+  /** Set by `job.fail()` and `job.snooze()`. It holds even if the handler catches their error. */
+  ending: { readonly error: unknown; readonly snoozeMs?: number } | undefined;
+  readonly #host: Host;
   /** Made on demand, since most handlers never ask for the signal. */
   #controller: AbortController | undefined;
 
-  constructor(site: Site, claim: Claim) {
-    this.#site = site;
+  constructor(host: Host, claim: Claim) {
+    this.#host = host;
     this.claim = claim;
   }
 
@@ -59,11 +68,13 @@ export class Attempt {
 
   /** Calls the handler, and waits for a transaction that it has left open. */
   async run(): Promise<void> {
-    const { definition: { run }, definition } = this.claim;
-    const context = new Context(this, handleOf(this.#site.db, this.claim));
-    const value = await definition.decode(this.claim);
+    const { claim } = this;
+    const { run, input } = claim.definition;
+    const context = new Context(this, handleOf(this.#host.db, claim));
+    const value = await input.decode(claim);
     this.#controller?.signal.throwIfAborted();
-    await run(value, context);
+    await (claim.key === null ? run(value, context) : KEY_HOLDER.run(claim, run, value, context));
+    if (this.ending !== undefined) throw this.ending.error;
 
     // The job is not done if that transaction fails, though the handler has not seen it.
     if (this.open !== undefined) {
@@ -85,17 +96,22 @@ export class Attempt {
       );
     }
 
-    const { store, leaseMs } = this.#site;
+    const { leases, gate } = this.#host;
     const retries = options.retries ?? (db.dialect.name === "sqlite" ? 0 : CONFLICT_RETRIES);
-    const committed = db.transaction(async (tx) => {
+    const finish = async (tx: Transaction) => {
       // This comes first, so that the row's lock holds the job for as long as the transaction runs.
-      if (!await store.finishWith(tx, this.claim, leaseMs)) {
+      if (!await leases.finishWith(tx, this.claim)) {
         this.claim.isRevoked = true;
         throw lostLease();
       }
       tx.afterCommit(() => this.isCommitted = true);
       return await run(tx);
-    }, { ...options, retries, signal: this.signal });
+    };
+    // Within another transaction of the handler, it must fail and not wait.
+    db.checkEarly();
+    const committed = gate.run(() =>
+      db.transaction(finish, { ...options, retries, signal: this.signal })
+    );
 
     this.open = committed.catch((error) => error);
     try {
@@ -128,5 +144,22 @@ class Context implements JobContext {
 
   get signal(): AbortSignal {
     return this.#attempt.signal;
+  }
+
+  get fail(): JobContext["fail"] {
+    return (reason) => {
+      const error = typeof reason === "string" ? new Error(reason) : reason;
+      this.#attempt.ending = { error };
+      throw error;
+    };
+  }
+
+  get snooze(): JobContext["snooze"] {
+    return (delayMs) => {
+      checkValue("snooze()", "delayMs", delayMs, DURATION, BAD_QUERY);
+      const error = new Error(`The job is put off for ${delayMs} ms`);
+      this.#attempt.ending = { error, snoozeMs: Math.ceil(delayMs) };
+      throw error;
+    };
   }
 }

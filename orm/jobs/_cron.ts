@@ -29,6 +29,7 @@ const WEEKDAY: Field = {
 const NICKNAMES = new Map([
   ["@hourly", "0 * * * *"],
   ["@daily", "0 0 * * *"],
+  ["@midnight", "0 0 * * *"],
   ["@weekly", "0 0 * * 0"],
   ["@monthly", "0 0 1 * *"],
   ["@yearly", "0 0 1 1 *"],
@@ -36,6 +37,8 @@ const NICKNAMES = new Map([
 ]);
 
 const RANGE = /^(?:\*|(?<from>\w+)(?:-(?<to>\w+))?)(?:\/(?<step>[1-9]\d*))?$/;
+/** `fri#2` is the second Friday of a month, and `5L` or `fri#L` the last. */
+const NTH_WEEKDAY = /^(?<weekday>\d|[a-z]{3})(?:#(?<nth>[1-5l])|l)$/;
 const MINUTE_MS = 60_000;
 /** A 29 February falls on a given day of the week at least once in 40 years. */
 const MAX_SEARCH_DAYS = 41 * 366;
@@ -55,8 +58,22 @@ export class Cron {
   readonly #days: Set<number>;
   readonly #months: Set<number>;
   readonly #weekdays: Set<number>;
+  /** Whether the days of the month include `L`. */
+  readonly #hasLastDay: boolean;
+  /** Texts such as `5#2` and `5#l`. */
+  readonly #nthWeekdays = new Set<string>();
   /** If neither field of days starts with `*`, a day needs to match only one of them. */
   readonly #takesEitherDay: boolean;
+
+  /** Reads the `text` of a schedule. Returns `undefined` if this version cannot. */
+  static parse(text: string): Cron | undefined {
+    try {
+      const zoneAt = text.lastIndexOf(" ");
+      return new Cron(text.slice(0, zoneAt), text.slice(zoneAt + 1));
+    } catch {
+      return undefined;
+    }
+  }
 
   /** @throws {DatabaseError} With code `bad_query` if it is malformed, or would never fire. */
   constructor(expression: string, timeZone: string) {
@@ -66,13 +83,22 @@ export class Cron {
     const lower = expression.trim().toLowerCase();
     const words = (NICKNAMES.get(lower) ?? lower).split(/\s+/);
     if (words.length !== 5) this.#refuse('it needs five fields, as in "30 4 * * mon-fri"');
-    this.#minutes = this.#read(words[0]!, MINUTE);
-    this.#hours = this.#read(words[1]!, HOUR);
-    this.#days = this.#read(words[2]!, DAY);
-    this.#months = this.#read(words[3]!, MONTH);
-    this.#weekdays = this.#read(words[4]!, WEEKDAY);
+    const [days, weekdays] = [words[2]!, words[4]!]
+      .map((word) => word === "?" ? ["*"] : word.split(",")) as [string[], string[]];
+
+    this.#minutes = this.#read(words[0]!.split(","), MINUTE);
+    this.#hours = this.#read(words[1]!.split(","), HOUR);
+    this.#days = this.#read(days.filter((part) => part !== "l"), DAY);
+    this.#hasLastDay = days.includes("l");
+    this.#months = this.#read(words[3]!.split(","), MONTH);
+    this.#weekdays = this.#read(weekdays.filter((part) => !NTH_WEEKDAY.test(part)), WEEKDAY);
     if (this.#weekdays.has(7)) this.#weekdays.add(0);
-    this.#takesEitherDay = !words[2]!.startsWith("*") && !words[4]!.startsWith("*");
+    for (const part of weekdays.filter((part) => NTH_WEEKDAY.test(part))) {
+      const { weekday, nth = "l" } = NTH_WEEKDAY.exec(part)!.groups!;
+      const [day] = this.#read([weekday!], WEEKDAY);
+      this.#nthWeekdays.add(`${day! % 7}#${nth}`);
+    }
+    this.#takesEitherDay = !days[0]!.startsWith("*") && !weekdays[0]!.startsWith("*");
 
     if (this.next(0) === Infinity) this.#refuse("no month has that day");
   }
@@ -94,10 +120,28 @@ export class Cron {
     return nextMs;
   }
 
+  /** Returns the last time of the schedule up to `nowMs`, given that `firstMs` is one. */
+  latest(firstMs: number, nowMs: number): number {
+    let latestMs = firstMs;
+    // A bisection: no time lies between `endMs` and `nowMs`.
+    for (let endMs = nowMs; endMs - latestMs >= MINUTE_MS;) {
+      const middleMs = Math.floor((latestMs + endMs) / 2);
+      const nextMs = this.next(middleMs);
+      if (nextMs <= nowMs) latestMs = nextMs;
+      else endMs = middleMs;
+    }
+    return latestMs;
+  }
+
   #hasDay(date: Date): boolean {
     if (!this.#months.has(date.getUTCMonth() + 1)) return false;
-    const hasDate = this.#days.has(date.getUTCDate());
-    const hasWeekday = this.#weekdays.has(date.getUTCDay());
+    const [day, weekday] = [date.getUTCDate(), date.getUTCDay()];
+    const endsWithin = (days: number) => new Date(+date + days * DAY_MS).getUTCDate() < day;
+
+    const hasDate = this.#days.has(day) || this.#hasLastDay && endsWithin(1);
+    const hasWeekday = this.#weekdays.has(weekday) ||
+      this.#nthWeekdays.has(`${weekday}#${Math.ceil(day / 7)}`) ||
+      this.#nthWeekdays.has(`${weekday}#l`) && endsWithin(7);
     return this.#takesEitherDay ? hasDate || hasWeekday : hasDate && hasWeekday;
   }
 
@@ -112,9 +156,9 @@ export class Cron {
     }
   }
 
-  #read(word: string, field: Field): Set<number> {
+  #read(parts: string[], field: Field): Set<number> {
     const values = new Set<number>();
-    for (const part of word.split(",")) {
+    for (const part of parts) {
       const problem = `"${part}" is not a valid ${field.label}`;
       const { from, to, step } = RANGE.exec(part)?.groups ?? this.#refuse(problem);
       const first = from === undefined ? field.least : valueOf(from, field);

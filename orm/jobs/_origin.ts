@@ -42,6 +42,12 @@ export function originOf(session: Session): Origin {
   };
 }
 
+/** Whether a session may reach only its own jobs. */
+export function isTenant(session: Session): boolean {
+  const actor = RIGHTS.get(session)?.actor;
+  return actor !== undefined && !actor.bypassPolicies;
+}
+
 /** Returns the span that queued a job. */
 export function parentOf({ trace }: Origin): TraceContext | undefined {
   if (trace === null) return undefined;

@@ -2,8 +2,8 @@
 import { backoffMs } from "../../_internal/backoff.ts";
 import { immediate, sleep } from "../../_internal/time.ts";
 import { DatabaseError } from "../errors.ts";
-import type { Site } from "./_attempt.ts";
-import type { Claim } from "./_store.ts";
+import type { Claim } from "./_claims.ts";
+import type { Leases } from "./_leases.ts";
 
 const RETRY_BACKOFF = { baseMs: 50, maxMs: 2_000 };
 /** The errors of an outage. A write outwaits them, however long that takes. */
@@ -25,35 +25,32 @@ export interface OutcomeListener {
 }
 
 export class Outcomes {
-  readonly #site: Site;
+  readonly #leases: Leases;
   readonly #listener: OutcomeListener;
   readonly #batches = new Map<string, Batch>();
   #isWriting = false;
 
-  constructor(site: Site, listener: OutcomeListener) {
-    this.#site = site;
+  constructor(leases: Leases, listener: OutcomeListener) {
+    this.#leases = leases;
     this.#listener = listener;
   }
 
   finish(claim: Claim): void {
-    const { db, store } = this.#site;
     const { lease, definition: { keepMs } } = claim;
     const key = keepMs === 0 ? lease : `keep ${lease} ${keepMs}`;
-    this.#add(key, claim, (ids) => store.finish(db, lease, ids, keepMs));
+    this.#add(key, claim, (ids) => this.#leases.finish(lease, ids, keepMs));
   }
 
   release(claim: Claim): void {
-    const { db, store } = this.#site;
-    this.#add(`release ${claim.lease}`, claim, (ids) => store.release(db, claim.lease, ids));
+    this.#add(`release ${claim.lease}`, claim, (ids) => this.#leases.release(claim.lease, ids));
   }
 
   fail(claim: Claim, error: string, delayMs: number | undefined): void {
-    const { db, store } = this.#site;
-    this.#add(
-      `fail ${claim.lease} ${claim.id}`,
-      claim,
-      () => store.fail(db, claim, error, delayMs),
-    );
+    this.#add(`${claim.lease} ${claim.id}`, claim, () => this.#leases.fail(claim, error, delayMs));
+  }
+
+  snooze(claim: Claim, delayMs: number): void {
+    this.#add(`${claim.lease} ${claim.id}`, claim, () => this.#leases.snooze(claim, delayMs));
   }
 
   #add(key: string, claim: Claim, write: Batch["write"]): void {

@@ -1,55 +1,49 @@
-/** Every statement on the tables of jobs. `job_tables.ts` describes the columns. */
-import { type Clock, systemClock } from "../../_internal/time.ts";
-import type { Database } from "../database.ts";
+/** The statements with which a program queues and manages jobs. `job_tables.ts` describes the columns. */
+import { systemClock } from "../../_internal/time.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Session } from "../session.ts";
-import type { Definition, StoredInput } from "./_definition.ts";
-import type { Origin } from "./_origin.ts";
-import { type Runner, Statements, type Values } from "./_statements.ts";
+import type { Cron } from "./_cron.ts";
+import type { StoredInput } from "./_input_json.ts";
+import { isTenant, type Origin, originOf } from "./_origin.ts";
+import type { Phrases, Statements, Steps, Values } from "./_statements.ts";
 import { FORMAT, HOLDS_KEY } from "./job_tables.ts";
-import type { CancelResult, JobRecord, JobState, ListJobsOptions } from "./types.ts";
+import type {
+  CancelResult,
+  JobCount,
+  JobFilter,
+  JobRecord,
+  JobState,
+  ListJobsOptions,
+} from "./types.ts";
 
-/** A job is a suspect after this many lost leases, and has failed after that many. */
-const SUSPECT_CRASHES = 2;
-const MAX_CRASHES = 5;
-/** The most rows that one statement of upkeep changes. */
-const UPKEEP_ROWS = 5_000;
-const KEEP_CANCELLED_MS = 7 * 86_400_000;
-const MAX_ERROR_LENGTH = 4_000;
-const ERROR_END = "\x1e";
-const CRASH = "The worker stopped renewing its lease: it crashed, froze or lost the database";
+export const KEEP_CANCELLED_MS = 7 * 86_400_000;
+export const ERROR_END = "\x1e";
+/** A text that differs between the tenants of jobs. */
+export const TENANT = `"role" || ' ' || CASE WHEN tenant = '' THEN settings ELSE tenant END`;
 
-export interface NewJob extends Origin, StoredInput {
+/** Keeps the keys of schedules apart from those of jobs. */
+const SCHEDULE_MARK = "\x1e";
+const ROWS_PER_INSERT = 1_000;
+/** How often a replacement tries again after other sessions have taken its key in between. */
+const MAX_KEY_RACES = 20;
+
+export interface NewJob extends StoredInput {
   readonly id: string;
   readonly name: string;
+  readonly version: number;
   readonly priority: number;
   readonly key?: string | undefined;
+  readonly replace?: boolean | undefined;
+  readonly group?: string | undefined;
   readonly delayMs?: number | undefined;
   readonly runAtMs?: number | undefined;
+  /** Makes the row a schedule. */
+  readonly cron?: string;
+  /** The running job whose handler queues this one. */
+  readonly caller?: { readonly id: string; readonly lease: string } | undefined;
 }
 
-/** A job under a lease. */
-export interface Claim extends Origin, StoredInput {
-  readonly id: string;
-  readonly lease: string;
-  readonly definition: Definition;
-  readonly priority: number;
-  readonly runAtMs: number;
-  readonly failures: number;
-  readonly crashes: number;
-  readonly isSuspect: boolean;
-  /** Whether the worker has learnt that the job was cancelled, or that the lease is lost. */
-  isRevoked: boolean;
-}
-
-export interface ClaimRequest {
-  readonly definitions: ReadonlyMap<string, Definition>;
-  readonly count: number;
-  readonly leaseMs: number;
-  readonly isSuspect: boolean;
-}
-
-type Firing = [name: string, firedMs: number, nowMs: number, schedule: string];
+type Selection = JobFilter & { readonly id?: string; readonly after?: string };
 
 let lastIdMs = 0;
 let idsInMs = 0;
@@ -66,346 +60,172 @@ export function newJobId(): string {
   return `${time.slice(0, 8)}-${time.slice(8)}-7${counter}${crypto.randomUUID().slice(18)}`;
 }
 
-function inOrder(a: Claim, b: Claim): number {
-  return b.priority - a.priority || a.runAtMs - b.runAtMs || (a.id < b.id ? -1 : 1);
+/** Returns a job's values. Workers of format 1 claim no job whose `is_suspect` is 2. */
+function toValues(job: NewJob): Values {
+  const { caller: _caller, replace: _replace, delayMs = 0, ...columns } = job;
+  const needsFormat2 = job.version > 0 || job.types !== null;
+  return { ...columns, delayMs: Math.ceil(delayMs), isSuspect: needsFormat2 ? 2 : 0 };
 }
 
-function valuesOf(job: NewJob): Values {
-  return { ...job, delayMs: Math.ceil(job.delayMs ?? 0) };
+/** Inserts the jobs whose keys are free, and returns their ids. */
+export function* insertJobs(
+  { now, notify, uuid, items }: Phrases,
+  origin: Origin,
+  jobs: readonly NewJob[],
+): Steps<string[]> {
+  const number = (name: string) => `CAST(value ->> '${name}' AS bigint)`;
+  const { rows } = yield [
+    `INSERT INTO groundwork_jobs (id, format, name, version, is_suspect, input, types, priority,
+      "key", "group", cron, "role", settings, bypasses_policies, trace, run_at, state, wake_at)
+    SELECT CAST(value ->> 'id' AS ${uuid}), ${FORMAT}, value ->> 'name', ${number("version")},
+      ${number("isSuspect")}, value ->> 'input', value ->> 'types', ${number("priority")},
+      value ->> 'key', coalesce(value ->> 'group', ''), value ->> 'cron',
+      :role, :settings, :bypassesPolicies, :trace, due,
+      CASE WHEN value ->> 'cron' IS NOT NULL THEN 'scheduled'
+        WHEN due > present THEN 'delayed' ELSE 'ready' END,
+      CASE WHEN due > present OR value ->> 'cron' IS NOT NULL THEN due END
+    FROM (
+      SELECT value, ${now} AS present,
+        coalesce(${number("runAtMs")}, ${now} + ${number("delayMs")}) AS due
+      FROM ${items}
+    ) AS given
+    WHERE true ON CONFLICT DO NOTHING RETURNING id, CASE WHEN state = 'ready' THEN ${notify} END`,
+    { ...origin, items: JSON.stringify(jobs.map(toValues)) },
+  ];
+  return rows.map(([id]) => id as string);
 }
 
 export class Store {
-  readonly #statements: Statements;
-  readonly #isSqlite: boolean;
+  readonly statements: Statements;
+  readonly #phrases: Phrases;
 
-  constructor(isSqlite: boolean, clock: Clock | undefined) {
-    this.#statements = new Statements(isSqlite, clock);
-    this.#isSqlite = isSqlite;
+  constructor(statements: Statements) {
+    this.statements = statements;
+    this.#phrases = statements.phrases;
   }
 
-  /** Returns whether the job was stored, which it is not if its key is taken. */
-  async insert(session: Session, job: NewJob): Promise<boolean> {
-    const values = valuesOf(job);
-    const insert = () => this.#statements.run(session, this.#insertIf("true"), values);
-    if ((await insert()).rows.length > 0) return true;
-
-    // The second try follows in any case, since another session may just have freed the key.
-    await this.#statements.run(session, this.#freeExpiredKey(":name", ":key"), values);
-    return (await insert()).rows.length > 0;
+  /** Returns the ids of the jobs that were stored. The others are duplicates. */
+  insert(session: Session, origin: Origin, jobs: readonly NewJob[]): Promise<Set<string>> {
+    return this.statements.runSteps(session, this.#insert(origin, jobs));
   }
 
-  #insertIf(condition: string): string {
-    const { now, notify } = this.#statements.phrases;
-    return `INSERT INTO groundwork_jobs (id, format, name, input, shape, priority, "key", "role",
-        settings, bypasses_policies, trace, run_at, state, wake_at)
-      SELECT :id, ${FORMAT}, :name, :input, :shape, :priority, :key, :role, :settings,
-        :bypassesPolicies, :trace, due, CASE WHEN due > present THEN 'delayed' ELSE 'ready' END,
-        CASE WHEN due > present THEN due END
-      FROM (SELECT ${now} AS present, coalesce(:runAtMs, ${now} + :delayMs) AS due) AS times
-      WHERE ${condition}
-      ON CONFLICT DO NOTHING RETURNING CASE WHEN state = 'ready' THEN ${notify} END`;
-  }
-
-  /** Takes the key from a job whose `keepMs` is over. A tenant may not delete the row. */
-  #freeExpiredKey(name: string, key: string): string {
-    return `UPDATE groundwork_jobs SET "key" = NULL
-      WHERE name = ${name} AND "key" = ${key} AND ${HOLDS_KEY}
-        AND state = 'done' AND wake_at <= ${this.#statements.phrases.now}`;
-  }
-
-  /** Takes the lease of the most urgent jobs, and returns them in that order. */
-  async claim(db: Database, request: ClaimRequest): Promise<Claim[]> {
-    const definitions = [...request.definitions.values()];
-    const limited = definitions.filter(({ concurrency }) => concurrency !== undefined);
-    // SQLite has one writer at a time, so the statement that counts and claims needs no other lock.
-    if (limited.length === 0 || this.#isSqlite) return await this.#claim(db, request, []);
-
-    // The claim is a statement of its own, so that it sees those of the locks' previous holders.
-    return await db.transaction(
-      async (tx) => await this.#claim(tx, request, await this.#lockNames(tx, limited, request)),
-      { isolation: "read committed" },
-    );
-  }
-
-  /** Locks the rows of names, and returns the definitions that another worker has locked. */
-  async #lockNames(
-    tx: Session,
-    limited: readonly Definition[],
-    { leaseMs }: ClaimRequest,
-  ): Promise<Definition[]> {
-    const { skipLocked, limitIdling } = this.#statements.phrases;
-    const names = Object.fromEntries(limited.map(({ name }, at) => [`name${at}`, name]));
-    const { rows } = await this.#statements.run(
-      tx,
-      `SELECT name, ${limitIdling} FROM groundwork_job_types
-      WHERE name IN (:${Object.keys(names).join(", :")}) ${skipLocked}`,
-      { ...names, idleMs: String(leaseMs) },
-    );
-    return limited.filter(({ name }) => !rows.some((row) => row[0] === name));
-  }
-
-  /** Returns a select of how many jobs to take of the limited name with this number. */
-  #roomOf(at: number): string {
-    const { least, greatest } = this.#statements.phrases;
-    return `SELECT ${greatest}(0, ${least}(
-        CAST(:count${at} AS bigint), CAST(:concurrency${at} AS bigint) - count(*)
-      )) FROM groundwork_jobs
-      WHERE state IN ('running', 'cancelling') AND wake_at IS NOT NULL AND name = :name${at}`;
-  }
-
-  async #claim(
-    session: Session,
-    { definitions, count, leaseMs, isSuspect }: ClaimRequest,
-    skipped: readonly Definition[],
-  ): Promise<Claim[]> {
-    const { now, skipLocked, idIn } = this.#statements.phrases;
-    const lease = crypto.randomUUID();
-    const values: Record<string, string | number> = { lease, leaseMs, count };
-    const order = "ORDER BY priority DESC, run_at, id";
-
-    // The planner cannot see a limit in a subquery. So it always reads the index in order, even if
-    // the statistics are from a time when few jobs were waiting.
-    const heads = Array.from(definitions.values(), (definition, at) => {
-      const { name, concurrency } = definition;
-      values[`name${at}`] = name;
-      values[`count${at}`] = skipped.includes(definition) ? 0 : count;
-      if (concurrency) values[`concurrency${at}`] = concurrency;
-      const limit = concurrency ? this.#roomOf(at) : `SELECT CAST(:count${at} AS bigint)`;
-      return `SELECT * FROM (
-        SELECT id, priority, run_at FROM groundwork_jobs
-        WHERE state = 'ready' AND name = :name${at} AND is_suspect = ${Number(isSuspect)}
-        ${order} LIMIT (${limit}) ${skipLocked}
-      ) AS head`;
-    });
-    const chosen = `SELECT id FROM (${heads.join(" UNION ALL ")}) AS heads
-      ${order} LIMIT (SELECT CAST(:count AS bigint))`;
-    const { rows } = await this.#statements.run(
-      session,
-      `UPDATE groundwork_jobs SET state = 'running', lease = :lease, wake_at = ${now} + :leaseMs,
-        format = ${FORMAT}
-      WHERE ${idIn(chosen)}
-      RETURNING id, name, input, priority, run_at, failures, crashes, "role", settings,
-        bypasses_policies, trace, shape`,
-      values,
-    );
-
-    return rows.map((row): Claim => ({
-      id: row[0] as string,
-      lease,
-      definition: definitions.get(row[1] as string)!,
-      input: row[2] as string | null,
-      priority: row[3] as number,
-      runAtMs: row[4] as number,
-      failures: row[5] as number,
-      crashes: row[6] as number,
-      isSuspect,
-      isRevoked: false,
-      role: row[7] as string,
-      settings: row[8] as string,
-      bypassesPolicies: row[9] as number,
-      trace: row[10] as string | null,
-      shape: row[11] as string | null,
-    })).sort(inOrder);
-  }
-
-  /** Extends a lease, and returns the jobs that it still holds and that are not cancelled. */
-  async renew(db: Runner, lease: string, ids: string[], leaseMs: number): Promise<Set<string>> {
-    const { now, skipLocked, idIn, idInList, list } = this.#statements.phrases;
-    const held = `SELECT id FROM groundwork_jobs WHERE ${idInList} AND lease = :lease`;
-    const values = { ids: list(ids), lease, leaseMs };
-
-    // A job's own transaction has locked its row, which also keeps other workers from it.
-    const renewed = await this.#statements.run(
-      db,
-      `UPDATE groundwork_jobs SET wake_at = ${now} + :leaseMs
-      WHERE ${idIn(`${held} ${skipLocked}`)} RETURNING id, state`,
-      values,
-    );
-    const { rows } = renewed.rows.length === ids.length ? renewed : await this.#statements.run(
-      db,
-      `SELECT id, state FROM groundwork_jobs WHERE ${idInList} AND lease = :lease`,
-      values,
-    );
-    return new Set(rows.filter(([, state]) => state === "running").map(([id]) => id as string));
-  }
-
-  /** Finishes jobs that a lease still holds, also those for which a cancellation came too late. */
-  async finish(db: Database, lease: string, ids: string[], keepMs: number): Promise<void> {
-    const { idInList, list } = this.#statements.phrases;
-    const change = keepMs === 0 ? "DELETE FROM groundwork_jobs" : this.#markDone;
-    await this.#statements.run(db, `${change} WHERE ${idInList} AND lease = :lease`, {
-      ids: list(ids),
-      lease,
-      keepMs,
-    });
-  }
-
-  /** Finishes a job with a transaction, unless it is cancelled or its lease is lost. */
-  async finishWith(tx: Session, claim: Claim, leaseMs: number): Promise<boolean> {
-    const { id, lease, definition: { keepMs } } = claim;
-    // A tenant may not delete the row, so the upkeep does that. Without the limit on idling, a
-    // frozen worker would keep its locks.
-    const { rows } = await this.#statements.run(
-      tx,
-      `${this.#markDone} WHERE id = :id AND lease = :lease AND state <> 'cancelling'
-      RETURNING ${this.#statements.phrases.limitIdling}`,
-      { id, lease, keepMs, idleMs: String(leaseMs) },
-    );
-    return rows.length > 0;
-  }
-
-  get #markDone(): string {
-    return `UPDATE groundwork_jobs SET state = 'done', lease = NULL,
-      wake_at = ${this.#statements.phrases.now} + :keepMs,
-      "key" = CASE WHEN CAST(:keepMs AS bigint) > 0 AND state = 'running' THEN "key" END`;
-  }
-
-  get #cancelledUntil(): string {
-    return `${this.#statements.phrases.now} + ${KEEP_CANCELLED_MS}`;
-  }
-
-  /** Returns the assignments that end a lease. A job that was being cancelled is cancelled instead. */
-  #endLease(state: string, wakeAt: string): string {
-    return `lease = NULL, state = CASE WHEN state = 'cancelling' THEN 'cancelled' ELSE ${state} END,
-      wake_at = CASE WHEN state = 'cancelling' THEN ${this.#cancelledUntil} ELSE ${wakeAt} END`;
-  }
-
-  /** Records the error of an attempt. Without a delay, the job has failed for good. */
-  async fail(
-    db: Database,
-    claim: Claim,
-    error: string,
-    delayMs: number | undefined,
-  ): Promise<void> {
-    const { now } = this.#statements.phrases;
-    const text = error.slice(0, MAX_ERROR_LENGTH).toWellFormed()
-      .replaceAll("\0", "\ufffd").replaceAll(ERROR_END, "\ufffd");
-    await this.#statements.run(
-      db,
-      `UPDATE groundwork_jobs SET ${this.#endLease(":state", `${now} + :delayMs`)},
-        failures = failures + 1, errors = errors || :error
-      WHERE id = :id AND lease = :lease`,
-      {
-        id: claim.id,
-        lease: claim.lease,
-        state: delayMs === undefined ? "failed" : "delayed",
-        delayMs,
-        error: text + ERROR_END,
-      },
-    );
-  }
-
-  /** Hands jobs back, without counting an attempt. */
-  async release(db: Database, lease: string, ids: string[]): Promise<void> {
-    const { idInList, list, notify } = this.#statements.phrases;
-    await this.#statements.run(
-      db,
-      `UPDATE groundwork_jobs SET ${this.#endLease("'ready'", "NULL")}
-      WHERE ${idInList} AND lease = :lease RETURNING ${notify}`,
-      { ids: list(ids), lease },
-    );
-  }
-
-  /** Returns the states in which a job's time is up. */
-  async overdueStates(db: Database): Promise<JobState[]> {
-    const states = ["delayed", "running", "cancelling", "done", "cancelled"] as const;
-    const tests = states.map((state) => `(${this.#overdue(state)} LIMIT 1)`);
-    const { rows } = await this.#statements.run(db, `SELECT ${tests.join(", ")}`);
-    return states.filter((_, at) => rows[0]![at] !== null);
-  }
-
-  #overdue(state: JobState): string {
-    return `SELECT id FROM groundwork_jobs
-      WHERE state = '${state}' AND wake_at <= ${this.#statements.phrases.now} ORDER BY wake_at`;
-  }
-
-  /** Moves on the jobs of a state whose time is up, and returns whether more may be left. */
-  async advance(db: Database, state: JobState): Promise<boolean> {
-    const { idIn, skipLocked } = this.#statements.phrases;
-    let change = "DELETE FROM groundwork_jobs";
-    if (state === "delayed") change = "UPDATE groundwork_jobs SET state = 'ready', wake_at = NULL";
-    if (state === "cancelling") {
-      change = `UPDATE groundwork_jobs SET state = 'cancelled', lease = NULL,
-        wake_at = ${this.#cancelledUntil}`;
+  *#insert(origin: Origin, jobs: readonly NewJob[]): Steps<Set<string>> {
+    const stored = new Set<string>();
+    for (let at = 0; at < jobs.length; at += ROWS_PER_INSERT) {
+      const batch = jobs.slice(at, at + ROWS_PER_INSERT);
+      for (const id of yield* insertJobs(this.#phrases, origin, batch)) stored.add(id);
+      for (const job of batch) {
+        if (!stored.has(job.id) && (yield* this.#takeKey(origin, job))) stored.add(job.id);
+      }
     }
-    if (state === "running") {
-      change = `UPDATE groundwork_jobs SET lease = NULL, wake_at = NULL, crashes = crashes + 1,
-        state = CASE WHEN crashes + 1 >= ${MAX_CRASHES} THEN 'failed' ELSE 'ready' END,
-        is_suspect = CASE WHEN crashes + 1 >= ${SUSPECT_CRASHES} THEN 1 ELSE 0 END,
-        errors = errors || :error`;
-    }
-
-    const chosen = `${this.#overdue(state)} LIMIT (SELECT ${UPKEEP_ROWS}) ${skipLocked}`;
-    const { changes } = await this.#statements.run(db, `${change} WHERE ${idIn(chosen)}`, {
-      error: CRASH + ERROR_END,
-    });
-    return changes === UPKEEP_ROWS;
+    return stored;
   }
 
-  /**
-   * Gives a name its row. A schedule that is new or has changed counts from `ageMs` ago, and is
-   * the name's schedule unless another has been registered or has fired since then.
-   */
-  async register(db: Database, name: string, schedule: string, ageMs: number): Promise<void> {
-    await this.#statements.run(
-      db,
-      `INSERT INTO groundwork_job_types (name, format, schedule, fired_at)
-      VALUES (:name, ${FORMAT}, :schedule, ${this.#statements.phrases.now} - :ageMs)
-      ON CONFLICT (name) DO UPDATE SET schedule = CASE
-        WHEN groundwork_job_types.fired_at > excluded.fired_at THEN groundwork_job_types.schedule
-        ELSE excluded.schedule END, fired_at = CASE
-        WHEN groundwork_job_types.schedule = excluded.schedule
-          OR groundwork_job_types.fired_at > excluded.fired_at THEN groundwork_job_types.fired_at
-        ELSE excluded.fired_at END`,
-      { name, schedule, ageMs },
+  /** Stores a job whose key was taken, if it has a right to that key. */
+  *#takeKey(origin: Origin, job: NewJob): Steps<boolean> {
+    const { now, notify, isOwn } = this.#phrases;
+    const values = {
+      ...origin,
+      ...toValues(job),
+      callerId: job.caller?.id,
+      callerLease: job.caller?.lease,
+    };
+    const holder = `name = :name AND "key" = :key AND ${HOLDS_KEY} AND ${isOwn}`;
+    const due = `coalesce(:runAtMs, ${now} + :delayMs)`;
+
+    // A tenant may not delete a row, so a job gives up only its key.
+    yield [
+      `UPDATE groundwork_jobs SET "key" = NULL WHERE ${holder} AND (
+        (state = 'done' AND wake_at <= ${now})
+        OR (id = :callerId AND (lease = :callerLease OR state = 'done')))`,
+      values,
+    ];
+
+    for (let race = 0; race < MAX_KEY_RACES; race++) {
+      // This follows in any case, since another session may just have freed the key.
+      if ((yield* insertJobs(this.#phrases, origin, [job])).length > 0) return true;
+      if (!job.replace) return false;
+
+      // The id is new too, since other services take it as the idempotency key of one input.
+      const { rows } = yield [
+        `UPDATE groundwork_jobs SET id = :id, format = ${FORMAT}, version = :version,
+          is_suspect = :isSuspect, input = :input, types = :types, shape = NULL, priority = :priority,
+          "group" = coalesce(:group, ''), settings = :settings, trace = :trace,
+          bypasses_policies = :bypassesPolicies, failures = 0, crashes = 0, errors = '',
+          run_at = ${due}, wake_at = CASE WHEN ${due} > ${now} THEN ${due} END,
+          state = CASE WHEN ${due} > ${now} THEN 'delayed' ELSE 'ready' END
+        WHERE ${holder} AND state IN ('ready', 'delayed') RETURNING ${notify}`,
+        values,
+      ];
+      if (rows.length > 0) return true;
+
+      yield [
+        `UPDATE groundwork_jobs SET "key" = NULL, is_replaced = 1
+        WHERE ${holder} AND state IN ('running', 'done')`,
+        values,
+      ];
+    }
+    throw new DatabaseError(
+      "busy",
+      `Cannot replace the job ${job.name}: others keep taking its key`,
     );
   }
 
-  /** Returns the time at which each name's schedule last fired, with the present time and that schedule. */
-  async firings(db: Database): Promise<Firing[]> {
-    const { rows } = await this.#statements.run(
-      db,
-      `SELECT name, fired_at, ${this.#statements.phrases.now}, schedule FROM groundwork_job_types`,
-    );
-    return rows as Firing[];
+  /** Adds or changes a schedule, and returns its id. */
+  schedule(session: Session, origin: Origin, job: NewJob, cron: Cron): Promise<string> {
+    return this.statements.runSteps(session, this.#schedule(origin, job, cron));
   }
 
-  /** Queues a schedule's job, unless another worker has done so since `firedMs`. */
-  fire(
-    db: Database,
-    job: NewJob & { readonly schedule: string },
-    firedMs: number,
-    nowMs: number,
-    leaseMs: number,
-  ): Promise<void> {
-    const { skipLocked, limitIdling } = this.#statements.phrases;
-    const values = { ...valuesOf(job), firedMs, nowMs, idleMs: String(leaseMs) };
-    const markFired = `UPDATE groundwork_job_types SET fired_at = :nowMs, schedule = :schedule
-      WHERE name = (
-        SELECT name FROM groundwork_job_types
-        WHERE name = :name AND fired_at = :firedMs ${skipLocked}
-      ) RETURNING ${limitIdling}`;
-    if (this.#isSqlite) {
-      return this.#statements.runAtOnce(db, [markFired, this.#insertIf("changes() > 0")], values);
-    }
+  *#schedule(origin: Origin, job: NewJob, cron: Cron): Steps<string> {
+    const { now, isOwn } = this.#phrases;
+    const { rows: [time] } = yield [`SELECT ${now}`];
+    const runAtMs = cron.next(time![0] as number);
+    const row = { ...job, key: SCHEDULE_MARK + (job.key ?? ""), cron: cron.text, runAtMs };
+    const next = "CASE WHEN cron = :cron THEN wake_at ELSE :runAtMs END";
 
-    return db.transaction(async (tx) => {
-      const { rows } = await this.#statements.run(tx, markFired, values);
-      if (rows.length > 0) await this.insert(tx, job);
-    }, { isolation: "read committed" });
+    for (let race = 0; race < MAX_KEY_RACES; race++) {
+      if ((yield* insertJobs(this.#phrases, origin, [row])).length > 0) return job.id;
+
+      const { rows } = yield [
+        `UPDATE groundwork_jobs SET cron = :cron, run_at = ${next}, wake_at = ${next},
+          version = :version, is_suspect = :isSuspect, input = :input, types = :types,
+          priority = :priority, settings = :settings, bypasses_policies = :bypassesPolicies
+        WHERE name = :name AND "key" = :key AND ${HOLDS_KEY} AND ${isOwn} AND state = 'scheduled'
+        RETURNING id`,
+        { ...origin, ...toValues(row) },
+      ];
+      if (rows.length > 0) return rows[0]![0] as string;
+    }
+    throw new DatabaseError("busy", `Cannot schedule the job ${job.name}: its key is taken`);
+  }
+
+  /** Returns the condition for those of the selected jobs that a session may reach, with its values. */
+  #select(session: Session, selection: Selection): [condition: string, values: Values] {
+    const { id, name, state, key, after } = selection;
+    const conditions = [isTenant(session) ? this.#phrases.isOwn : "true"];
+    if (id !== undefined) conditions.push("id = :id");
+    if (name !== undefined) conditions.push("name = :name");
+    if (state !== undefined) conditions.push("state = :state");
+    if (key !== undefined) conditions.push('"key" = :key');
+    if (after !== undefined) conditions.push("id > :after");
+
+    return [conditions.join(" AND "), {
+      ...originOf(session),
+      id,
+      name,
+      state,
+      key: state === "scheduled" ? SCHEDULE_MARK + key : key,
+      after: after?.toLowerCase(),
+    }];
   }
 
   async list(session: Session, options: ListJobsOptions): Promise<JobRecord[]> {
-    const { state, name, after, limit = 100 } = options;
-    const conditions = ["true"];
-    if (state !== undefined) conditions.push("state = :state");
-    if (name !== undefined) conditions.push("name = :name");
-    if (after !== undefined) conditions.push("id > :after");
-    const { rows } = await this.#statements.run(
+    const [selected, values] = this.#select(session, options);
+    const { rows } = await this.statements.run(
       session,
-      `SELECT id, name, state, input, priority, "key", run_at, "role", tenant, errors
-      FROM groundwork_jobs WHERE ${conditions.join(" AND ")} ORDER BY id LIMIT :limit`,
-      { state, name, after: after?.toLowerCase(), limit },
+      `SELECT id, name, state, input, priority, "key", run_at, "role", tenant, errors, cron
+      FROM groundwork_jobs WHERE ${selected} ORDER BY id LIMIT :limit`,
+      { ...values, limit: options.limit ?? 100 },
     );
 
     return rows.map((row) => ({
@@ -414,50 +234,94 @@ export class Store {
       state: row[2] as JobState,
       input: row[3] as string | null ?? undefined,
       priority: row[4] as number,
-      key: row[5] as string | null ?? undefined,
+      key: (row[5] as string | null)?.slice(row[10] === null ? 0 : SCHEDULE_MARK.length) ||
+        undefined,
       runAt: new Date(row[6] as number),
       role: row[7] as string || undefined,
       tenant: row[8] as string || undefined,
       errors: (row[9] as string).split(ERROR_END).slice(0, -1),
+      ...row[10] !== null && { schedule: row[10] as string },
     }));
   }
 
-  async retry(session: Session, id: string): Promise<boolean> {
-    const ofJob = (column: string) => `(SELECT ${column} FROM groundwork_jobs WHERE id = :id)`;
-    await this.#statements.run(session, this.#freeExpiredKey(ofJob("name"), ofJob('"key"')), {
-      id,
-    });
+  async count(session: Session): Promise<JobCount[]> {
+    const { now, greatest } = this.#phrases;
+    const [selected, values] = this.#select(session, {});
+    const { rows } = await this.statements.run(
+      session,
+      `SELECT name, state, count(*), ${greatest}(0, ${now} - min(run_at))
+      FROM groundwork_jobs WHERE ${selected} GROUP BY name, state ORDER BY name, state`,
+      values,
+    );
+    return rows.map(([name, state, count, oldestAgeMs]) =>
+      ({ name, state, count, oldestAgeMs }) as JobCount
+    );
+  }
 
+  /** Returns the number of jobs that it has made ready. A filter passes over jobs whose key is taken. */
+  async retry(session: Session, selection: Selection): Promise<number> {
+    const { now, notify } = this.#phrases;
+    const [selected, values] = this.#select(session, selection);
+    const retried = `${selected} AND state IN ('failed', 'cancelled', 'delayed') AND cron IS NULL`;
+    await this.statements.run(
+      session,
+      `UPDATE groundwork_jobs SET "key" = NULL WHERE state = 'done' AND wake_at <= ${now}
+        AND "key" IN (SELECT "key" FROM groundwork_jobs WHERE ${retried})`,
+      values,
+    );
+
+    // A key goes to the job that holds it, or else to the newest.
+    const getsKey = `("key" IS NULL OR id IN (SELECT id FROM (
+      SELECT id, row_number() OVER (
+        PARTITION BY name, "key", ${TENANT} ORDER BY (${HOLDS_KEY}) DESC, id DESC
+      ) AS place FROM groundwork_jobs WHERE "key" IS NOT NULL AND ((${HOLDS_KEY}) OR (${retried}))
+    ) AS rivals WHERE place = 1))`;
     try {
-      const { rows } = await this.#statements.run(
+      const { rows } = await this.statements.run(
         session,
         `UPDATE groundwork_jobs SET state = 'ready', wake_at = NULL, failures = 0, crashes = 0,
-          errors = ''
-        WHERE id = :id AND state IN ('failed', 'cancelled', 'delayed')
-        RETURNING ${this.#statements.phrases.notify}`,
-        { id },
+          errors = '', is_replaced = 0
+        WHERE ${retried} AND ${selection.id === undefined ? getsKey : "true"} RETURNING ${notify}`,
+        values,
       );
-      return rows.length > 0;
+      return rows.length;
     } catch (error) {
       if (!(error instanceof DatabaseError && error.code === "unique")) throw error;
       throw new DatabaseError(
         "unique",
-        `Cannot retry the job ${id}: another job has its key. Cancel that job, or wait until the key is free`,
+        `Cannot retry the job ${selection.id ?? "that the filter selects"}: ` +
+          "another job has its key. Cancel that job, or wait until the key is free",
         { cause: error, sqlState: error.sqlState },
       );
     }
   }
 
   /** A job under a lease keeps that, and with it its place within `concurrency`. */
-  async cancel(session: Session, id: string): Promise<CancelResult> {
-    const { rows } = await this.#statements.run(
+  async cancel(session: Session, selection: Selection): Promise<[id: string, CancelResult][]> {
+    const [selected, values] = this.#select(session, selection);
+    const takesSchedules = selection.id !== undefined || selection.state === "scheduled";
+    const { rows } = await this.statements.run(
       session,
       `UPDATE groundwork_jobs
       SET state = CASE WHEN lease IS NULL THEN 'cancelled' ELSE 'cancelling' END,
-        wake_at = CASE WHEN lease IS NULL THEN ${this.#cancelledUntil} ELSE wake_at END
-      WHERE id = :id AND state NOT IN ('done', 'cancelled') RETURNING state`,
-      { id },
+        wake_at = CASE WHEN lease IS NULL THEN ${this.#phrases.now} + ${KEEP_CANCELLED_MS}
+          ELSE wake_at END
+      WHERE ${selected} AND state NOT IN ('done', 'cancelled')
+        AND ${takesSchedules ? "true" : "cron IS NULL"}
+      RETURNING id, state`,
+      values,
     );
-    return rows[0]?.[0] as CancelResult;
+    return rows as [string, CancelResult][];
+  }
+
+  async setPaused(session: Session, name: string, isPaused: boolean): Promise<void> {
+    await this.statements.run(
+      session,
+      `INSERT INTO groundwork_job_types (name, format, schedule, fired_at, is_paused)
+      VALUES (:name, ${FORMAT}, '', 0, :isPaused)
+      ON CONFLICT (name) DO UPDATE SET is_paused = excluded.is_paused
+      RETURNING ${this.#phrases.notify}`,
+      { name, isPaused: Number(isPaused) },
+    );
   }
 }

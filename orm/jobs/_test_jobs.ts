@@ -1,6 +1,6 @@
 /** The parts that the tests of jobs share. */
 import { ManualClock } from "../../_internal/manual_clock.ts";
-import { type Database, integer, table } from "../mod.ts";
+import { checkSchema, type Database, integer, table } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { JobQueue, jobTables } from "../jobs.ts";
 
@@ -8,6 +8,11 @@ export const effects = table("effects", { n: integer().notNull() });
 
 export async function effectsIn(db: Database): Promise<number[]> {
   return (await db.select().from(effects).orderBy(effects.n).find()).map(({ n }) => n);
+}
+
+/** Brings tables of an earlier format up to date. */
+export async function migrateJobTables(db: Database): Promise<void> {
+  await db.script((await checkSchema(db, jobTables())).statements.join(";\n"));
 }
 
 /** Registers a test on each database, with the tables and a queue whose clock stands still. */

@@ -1,9 +1,9 @@
 /**
  * Claims jobs, runs them, and keeps their leases.
  *
- * Jobs that have proved quick are claimed ahead, many in one statement. A crash therefore counts
- * against jobs that had nothing to do with it, so a worker holds only one suspect at a time: of the
- * jobs that crashed together, only the culprit goes on collecting crashes.
+ * Jobs that have proved quick are claimed ahead, many in one statement. A crash therefore costs many
+ * jobs their leases, and does not show the culprit. So a job that has lost several is a suspect, and
+ * runs by itself. Only a crash during that run fails it.
  */
 import { bindContext } from "../../_internal/async_context.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
@@ -13,15 +13,24 @@ import { type Clock, deadline, immediate, systemClock, type Timer } from "../../
 import { OTEL_TRACER } from "../../_internal/trace/active_trace.ts";
 import type { Database } from "../database.ts";
 import { DatabaseError } from "../errors.ts";
-import { Attempt, lostLease, type Site } from "./_attempt.ts";
-import { Notices, Renewals } from "./_connections.ts";
+import { Attempt, type Host, lostLease } from "./_attempt.ts";
+import { type Claim, claimJobs } from "./_claims.ts";
 import type { Definition } from "./_definition.ts";
+import { Gate } from "./_gate.ts";
+import { Leases } from "./_leases.ts";
+import { Notices } from "./_notices.ts";
 import { parentOf } from "./_origin.ts";
 import { Outcomes } from "./_outcomes.ts";
-import type { Claim, Store } from "./_store.ts";
-import { Upkeep } from "./_upkeep.ts";
+import { type Names, Schedules } from "./_schedules.ts";
+import { Site } from "./_site.ts";
+import type { Statements } from "./_statements.ts";
 import type { JobWorker, JobWorkerOptions, JobWorkerStats } from "./types.ts";
 
+const DEFAULT_CONCURRENCY = 10;
+/** The part of a pool that jobs may fill. */
+const POOL_SHARE = 0.8;
+/** A job is a suspect after this many lost leases. */
+const SUSPECT_CRASHES = 4;
 /** A worker claims ahead what it has lately finished in this time, up to that many jobs. */
 const AHEAD_MS = 50;
 const MAX_AHEAD = 1_000;
@@ -39,10 +48,9 @@ export const JOB_FAILED = "job failed";
 
 const noop = (): void => {};
 
-export interface WorkerSetup extends JobWorkerOptions {
+export interface WorkerSetup extends JobWorkerOptions, Names {
   readonly db: Database;
-  readonly store: Store;
-  readonly definitions: ReadonlyMap<string, Definition>;
+  readonly statements: Statements;
   readonly clock: Clock;
 }
 
@@ -50,34 +58,47 @@ export class Worker implements JobWorker {
   readonly finished: Promise<void>;
   /** Makes the worker look for jobs. It does so in its own context, whoever calls. */
   readonly wake: () => void;
-  /** Tells the worker of a cancelled job, which it would otherwise learn of at the next renewal. */
-  readonly cancel: (id: string) => void;
+  /** Tells the worker of cancelled jobs, which it would otherwise learn of at the next renewal. */
+  readonly cancel: (ids: ReadonlySet<string>) => void;
 
   readonly #setup: WorkerSetup;
   readonly #site: Site;
-  readonly #concurrency: number;
+  readonly #leases: Leases;
   readonly #log: Log;
   readonly #outcomes: Outcomes;
-  readonly #upkeep: Upkeep;
+  readonly #schedules: Schedules;
   readonly #notices: Notices;
-  readonly #renewals: Renewals;
   readonly #timers: Timer[] = [];
   readonly #stopped = Promise.withResolvers<void>();
   readonly #givenUp = new AbortController();
   readonly #stop: () => void;
 
+  /** These depend on the size of the pool, and are set before the first job. */
+  #host!: Host;
+  #concurrency = 0;
+  /** The most jobs of one name that run at once. */
+  #nameConcurrency = 0;
+
   /** Every job whose lease the worker holds: waiting, running, or with an outcome to write. */
   readonly #held = new Set<Claim>();
   /** The jobs that were claimed ahead, the most urgent last. */
-  #waiting: Claim[] = [];
+  readonly #waiting: Claim[] = [];
+  /** The jobs that go back, until that is written. Then they are worth another claim. */
+  readonly #handedBack = new Set<Claim>();
   /** Each with the timer of its timeout. */
   readonly #running = new Map<Attempt, Timer | undefined>();
-  #suspect: Claim | undefined;
+  readonly #runningByName = new Map<Definition, number>();
+  /** No other job starts while there is one. `startByMs` ends its wait for those that are running. */
+  #suspect: { readonly claim: Claim; startByMs: number | undefined } | undefined;
   #handBack: Timer | undefined;
   #onIdle: () => void = noop;
 
   #mayHaveJobs = false;
-  #mayHaveSuspects = false;
+  /** Whether jobs may wait for the last place, which the name that has all others cannot take. */
+  #mayHaveOthers = false;
+  /** Whether the last claim has found a job. */
+  #isBusy = false;
+  #isResting = false;
   #claiming: Promise<void> | undefined;
   #polling: Promise<void> | undefined;
   #renewing: Promise<void> | undefined;
@@ -90,28 +111,27 @@ export class Worker implements JobWorker {
   #failed = 0;
 
   constructor(setup: WorkerSetup) {
-    const { db, store, leaseMs = 30_000, concurrency = 10, listenOn = db } = setup;
+    const { db, statements, leaseMs = 30_000, listenOn = db } = setup;
     this.#setup = setup;
-    this.#site = { db, store, leaseMs };
-    this.#concurrency = concurrency;
+    this.#site = new Site(db, statements, leaseMs);
+    this.#leases = new Leases(this.#site);
     this.#renewedMs = setup.clock.monotonic();
     this.#log = safeLog(setup.log ?? ((entry) => console.error(formatTextLog(entry))));
     this.finished = this.#stopped.promise;
     this.wake = bindContext(() => {
-      this.#mayHaveJobs = true;
+      this.#expectJobs();
       this.#fill();
     });
-    this.cancel = bindContext((id: string) => {
-      this.#revoke([...this.#held].filter((claim) => claim.id === id));
+    this.cancel = bindContext((ids: ReadonlySet<string>) => {
+      this.#revoke([...this.#held].filter((claim) => ids.has(claim.id)));
     });
     this.#stop = bindContext(() => {
       if (!this.#isClosing) this.#shutDown().finally(this.#stopped.resolve);
     });
 
-    this.#upkeep = new Upkeep(this.#site);
-    this.#renewals = new Renewals(this.#site);
-    this.#notices = new Notices(listenOn, this.wake);
-    this.#outcomes = new Outcomes(this.#site, {
+    this.#schedules = new Schedules(this.#site, setup, setup.clock);
+    this.#notices = new Notices(listenOn, this.#site.timeoutMs, this.wake);
+    this.#outcomes = new Outcomes(this.#leases, {
       signal: this.#givenUp.signal,
       onWritten: (claims) => this.#forget(claims),
       onError: (error) => this.#report(error),
@@ -134,7 +154,8 @@ export class Worker implements JobWorker {
     const poll = bindContext(() => {
       this.#polling ??= this.#poll().finally(() => this.#polling = undefined);
     });
-    this.#timers.push(clock.every(pollMs, poll));
+    const probe = bindContext(() => this.#notices.probe().catch((error) => this.#warn(error)));
+    this.#timers.push(clock.every(pollMs, poll), clock.every(this.#site.leaseMs, probe));
     poll();
   }
 
@@ -144,8 +165,7 @@ export class Worker implements JobWorker {
     let endedBefore: number;
     do {
       endedBefore = this.#done + this.#failed;
-      while (await this.#upkeep.run(true));
-      this.#mayHaveSuspects = true;
+      while (await this.#keepUp(true));
       this.wake();
       while (!this.#isIdle) await new Promise<void>((resolve) => this.#onIdle = resolve);
     } while (this.#done + this.#failed > endedBefore && !this.#isClosing);
@@ -165,10 +185,17 @@ export class Worker implements JobWorker {
   }
 
   async #prepare(): Promise<void> {
-    const { definitions, clock } = this.#setup;
-    await this.#upkeep.prepare(definitions.values(), clock);
-    await this.#renewals.prepare();
+    const { db, definitions, concurrency, clock } = this.#setup;
+    await this.#site.prepare();
+    await this.#schedules.register();
     if (this.#isClosing) return;
+
+    // A single connection cannot be divided.
+    const { isSqlite, poolSize = 1 } = this.#site;
+    const share = poolSize > 1 ? Math.floor(poolSize * POOL_SHARE) : Infinity;
+    this.#host = { db, leases: this.#leases, gate: new Gate(isSqlite ? 1 : share, isSqlite) };
+    this.#concurrency = concurrency ?? Math.min(DEFAULT_CONCURRENCY, share);
+    this.#nameConcurrency = Math.max(1, this.#concurrency - (definitions.size > 1 ? 1 : 0));
 
     const renew = bindContext(() => {
       this.#renewing ??= this.#renew().finally(() => this.#renewing = undefined);
@@ -177,7 +204,7 @@ export class Worker implements JobWorker {
   }
 
   get #isIdle(): boolean {
-    return this.#claiming === undefined && this.#held.size === 0;
+    return this.#claiming === undefined && this.#held.size === 0 && !this.#isResting;
   }
 
   /** After an outage or a stall, living workers need time to renew their leases, this one included. */
@@ -188,12 +215,26 @@ export class Worker implements JobWorker {
     return !isRenewalLate && nowMs - this.#lastErrorMs > leaseMs / 2;
   }
 
+  /** Does the work that time brings, and returns whether more is left to do. */
+  async #keepUp(mayRescue: boolean): Promise<boolean> {
+    await this.#schedules.fireDeclared();
+
+    let hasMore = false;
+    for (const state of await this.#leases.findOverdueStates()) {
+      if ((state === "running" || state === "cancelling") && !mayRescue) continue;
+      const moved = state === "scheduled"
+        ? this.#schedules.fireAdded()
+        : this.#leases.advance(state);
+      if (await moved) hasMore = true;
+    }
+    return hasMore;
+  }
+
   async #poll(): Promise<void> {
     try {
       let hasMore = true;
       while (hasMore && !this.#isClosing) {
-        hasMore = await this.#upkeep.run(this.#mayRescue);
-        this.#mayHaveSuspects = true;
+        hasMore = await this.#keepUp(this.#mayRescue);
         this.wake();
         if (hasMore) await new Promise<void>(immediate);
       }
@@ -201,33 +242,79 @@ export class Worker implements JobWorker {
       return this.#report(error);
     }
 
-    this.#notices.connect().catch((error) => {
-      this.#log(logEntry("warn", "cannot listen for jobs", { error }));
-    });
+    this.#notices.connect().catch((error) => this.#warn(error));
+  }
+
+  #warn(error: unknown): void {
+    this.#log(logEntry("warn", "cannot listen for jobs", { error }));
+  }
+
+  #expectJobs(): void {
+    this.#mayHaveJobs = true;
+    this.#mayHaveOthers = true;
   }
 
   /** Starts the jobs for which there is room, and claims more if that is not all taken. */
   #fill(): void {
-    while (this.#waiting.length > 0 && this.#running.size < this.#concurrency) {
-      this.#start(this.#waiting.pop()!);
-    }
-    if (this.#claiming === undefined && this.#wantsJobs) {
-      this.#claiming = this.#claim().then(() => {
-        this.#claiming = undefined;
-        this.#fill();
-      });
+    if (this.#suspect !== undefined) this.#startSuspect(this.#suspect);
+    else if (this.#held.size > 0 && this.#host.gate.isRestDue) this.#rest();
+    else {
+      while (this.#waiting.length > 0 && this.#countRoom(this.#waiting.at(-1)!.definition) > 0) {
+        this.#start(this.#waiting.pop()!);
+      }
+      if (this.#claiming === undefined && this.#wantsJobs) {
+        this.#claiming = this.#claim().then(() => {
+          this.#claiming = undefined;
+          this.#fill();
+        });
+      }
     }
     if (this.#isIdle) this.#onIdle();
   }
 
-  get #wantsSuspect(): boolean {
-    return this.#mayHaveSuspects && this.#suspect === undefined;
+  /** Waits for the gate's rest, which also holds back the writes that handlers make without it. */
+  #rest(): void {
+    if (this.#isResting) return;
+    this.#isResting = true;
+    this.#host.gate.run(noop).then(() => {
+      this.#isResting = false;
+      this.#fill();
+    });
+  }
+
+  #startSuspect(suspect: { readonly claim: Claim; startByMs: number | undefined }): void {
+    const { claim, startByMs } = suspect;
+    if (startByMs === undefined) return;
+    if (!this.#isClosing && this.#held.size > 1 && this.#setup.clock.monotonic() < startByMs) {
+      return;
+    }
+
+    suspect.startByMs = undefined;
+    if (this.#isClosing) return this.#outcomes.release(claim);
+    this.#leases.markSole(claim).then(
+      () => this.#isClosing ? this.#outcomes.release(claim) : this.#start(claim),
+      (error) => {
+        this.#report(error);
+        this.#outcomes.release(claim);
+      },
+    );
+  }
+
+  /** Returns how many more jobs of a name can start now. */
+  #countRoom(definition: Definition): number {
+    const ofName = this.#nameConcurrency - (this.#runningByName.get(definition) ?? 0);
+    return Math.min(ofName, this.#concurrency - this.#running.size);
+  }
+
+  /** Whether one name has every place but the last. */
+  get #isCrowded(): boolean {
+    return this.#running.size === this.#nameConcurrency && this.#runningByName.size === 1;
   }
 
   get #wantsJobs(): boolean {
     if (this.#isClosing || this.#running.size >= this.#concurrency) return false;
     if (this.#held.size - this.#running.size >= MAX_UNWRITTEN) return false;
-    return this.#mayHaveJobs || this.#wantsSuspect;
+    return this.#isCrowded ? this.#mayHaveOthers : this.#mayHaveJobs;
   }
 
   /** Returns how many jobs to claim beyond the free places. It at most doubles from one claim to the next. */
@@ -240,44 +327,73 @@ export class Worker implements JobWorker {
   }
 
   async #claim(): Promise<void> {
-    const { db, store, leaseMs } = this.#site;
-    const isSuspect = this.#wantsSuspect;
-    const count = isSuspect ? 1 : this.#concurrency - this.#running.size + this.#countAhead();
+    const { definitions } = this.#setup;
+    const isCrowded = this.#isCrowded;
+    const ahead = isCrowded ? 0 : this.#countAhead();
+    const count = this.#concurrency - this.#running.size + ahead;
+    const counts = new Map(
+      definitions.values().map((definition) => {
+        // A rate counts a job when it is claimed, so that job must start at once.
+        const hasRate = (definition.rate ?? definition.groupRate) !== undefined;
+        return [definition, this.#countRoom(definition) + (hasRate ? 0 : ahead)];
+      }),
+    );
+    if (this.#held.size === 0 && !this.#isBusy) this.#host.gate.markRested();
     // A notice that comes during the statement sets the flag again.
-    if (isSuspect) this.#mayHaveSuspects = false;
+    if (isCrowded) this.#mayHaveOthers = false;
     else this.#mayHaveJobs = false;
 
     let claims: Claim[];
     try {
-      const { definitions } = this.#setup;
-      claims = await store.claim(db, { definitions, count, leaseMs, isSuspect });
+      claims = await claimJobs(this.#site, { definitions, count, counts });
     } catch (error) {
       return this.#report(error);
     }
 
-    if (isSuspect) this.#suspect = claims[0];
-    else if (claims.length === count) this.#mayHaveJobs = true;
+    const isFull = claims.length === count || Map.groupBy(claims, ({ definition }) => definition)
+      .entries().some(([definition, { length }]) => length === counts.get(definition));
+    if (isFull && isCrowded) this.#mayHaveOthers = true;
+    else if (isFull) this.#mayHaveJobs = true;
+    this.#isBusy = claims.length > 0;
     for (const claim of claims) this.#held.add(claim);
 
     // SQLite answers at once, so without this a backlog would keep the event loop from turning.
-    if (db.dialect.name === "sqlite") await new Promise<void>(immediate);
-    this.#waiting = claims.reverse();
-    this.#handBack?.cancel();
-    if (this.#isClosing) this.#handBackWaiting();
-    else if (claims.length > this.#concurrency - this.#running.size) {
-      this.#handBack = systemClock.after(HAND_BACK_MS, () => this.#handBackWaiting());
+    if (this.#site.isSqlite) await new Promise<void>(immediate);
+    this.#accept(claims);
+  }
+
+  /** Lets claimed jobs wait for a place. If one is a suspect, all others go back. */
+  #accept(claims: Claim[]): void {
+    if (this.#waiting.length === 0) this.#stopHandBack();
+    const claim = claims.find(({ crashes }) => crashes >= SUSPECT_CRASHES);
+    this.#waiting.push(...claims.filter((other) => other !== claim).reverse());
+    if (claim !== undefined) {
+      this.#suspect = { claim, startByMs: this.#setup.clock.monotonic() + this.#site.leaseMs };
+    }
+
+    if (this.#isClosing || claim !== undefined) this.#handBackWaiting();
+    else if (this.#waiting.length > 0) {
+      this.#handBack ??= systemClock.after(HAND_BACK_MS, () => this.#handBackWaiting());
     }
   }
 
+  #stopHandBack(): void {
+    this.#handBack?.cancel();
+    this.#handBack = undefined;
+  }
+
   #handBackWaiting(): void {
-    if (this.#waiting.length > 0) this.#mayHaveJobs = true;
-    for (const claim of this.#waiting.splice(0)) this.#outcomes.release(claim);
+    this.#stopHandBack();
+    for (const claim of this.#waiting.splice(0)) {
+      this.#handedBack.add(claim);
+      this.#outcomes.release(claim);
+    }
   }
 
   #start(claim: Claim): void {
     if (claim.isRevoked) return this.#outcomes.release(claim);
 
-    const attempt = new Attempt(this.#site, claim);
+    const attempt = new Attempt(this.#host, claim);
     const { timeoutMs } = claim.definition;
     const expire = () => {
       const error = new DOMException(`The job took over ${timeoutMs} ms`, "TimeoutError");
@@ -286,10 +402,17 @@ export class Worker implements JobWorker {
     };
     const timer = timeoutMs > 0 ? this.#setup.clock.after(timeoutMs, expire) : undefined;
     this.#running.set(attempt, timer);
+    this.#addRunning(claim.definition, 1);
     this.#runInSpan(attempt).then(
       () => this.#succeed(attempt),
       (error) => this.#fail(attempt, error),
     );
+  }
+
+  #addRunning(definition: Definition, change: number): void {
+    const count = (this.#runningByName.get(definition) ?? 0) + change;
+    if (count === 0) this.#runningByName.delete(definition);
+    else this.#runningByName.set(definition, count);
   }
 
   #runInSpan(attempt: Attempt): Promise<void> {
@@ -310,7 +433,9 @@ export class Worker implements JobWorker {
   /** Frees an attempt's place. Returns `false` if a timeout or a shutdown has done so before. */
   #end(attempt: Attempt): boolean {
     this.#running.get(attempt)?.cancel();
-    return this.#running.delete(attempt);
+    if (!this.#running.delete(attempt)) return false;
+    this.#addRunning(attempt.claim.definition, -1);
+    return true;
   }
 
   #succeed(attempt: Attempt): void {
@@ -325,10 +450,15 @@ export class Worker implements JobWorker {
 
   #fail(attempt: Attempt, error: unknown): void {
     if (!this.#end(attempt)) return;
+    const { claim, isCommitted, ending } = attempt;
+    if (ending?.snoozeMs !== undefined && !isCommitted) {
+      this.#outcomes.snooze(claim, ending.snoozeMs);
+      return this.#fill();
+    }
+
     this.#failed++;
-    const { claim, isCommitted } = attempt;
     const { name, retries, backoff } = claim.definition;
-    const isLast = isCommitted || claim.failures >= retries;
+    const isLast = isCommitted || ending !== undefined || claim.failures >= retries;
     const details = { job: name, id: claim.id, attempt: attempt.number, error };
     this.#log(logEntry(isLast ? "error" : "warn", JOB_FAILED, details));
 
@@ -342,25 +472,18 @@ export class Worker implements JobWorker {
   #forget(claims: readonly Claim[]): void {
     for (const claim of claims) {
       this.#held.delete(claim);
-      if (claim.definition.concurrency !== undefined) this.#mayHaveJobs = true;
-      if (claim !== this.#suspect) continue;
-      this.#suspect = undefined;
-      this.#mayHaveSuspects = true;
+      const isSuspect = claim === this.#suspect?.claim;
+      if (isSuspect) this.#suspect = undefined;
+      if (this.#handedBack.delete(claim) || isSuspect || claim.definition.isLimited) {
+        this.#expectJobs();
+      }
     }
     this.#fill();
   }
 
   async #renew(): Promise<void> {
-    const { store, leaseMs } = this.#site;
     try {
-      if (this.#held.size > 0) {
-        await this.#renewals.run(async (runner) => {
-          for (const [lease, claims] of Map.groupBy(this.#held, ({ lease }) => lease)) {
-            const kept = await store.renew(runner, lease, claims.map(({ id }) => id), leaseMs);
-            this.#revoke(claims.filter(({ id }) => !kept.has(id)));
-          }
-        });
-      }
+      if (this.#held.size > 0) this.#revoke(await this.#leases.renew([...this.#held]));
       this.#renewedMs = this.#setup.clock.monotonic();
     } catch (error) {
       this.#report(error);
@@ -392,8 +515,8 @@ export class Worker implements JobWorker {
     this.#isClosing = true;
     signal?.removeEventListener("abort", this.#stop);
     this.#notices.close();
-    this.#handBack?.cancel();
     this.#handBackWaiting();
+    if (this.#suspect !== undefined) this.#startSuspect(this.#suspect);
 
     const onIdle = this.#onIdle;
     const idle = new Promise<void>((resolve) => this.#onIdle = resolve).then(onIdle);
@@ -408,7 +531,12 @@ export class Worker implements JobWorker {
     }
     for (const timer of this.#timers) timer.cancel();
 
-    const written = Promise.all([this.#isIdle || idle, this.#polling, this.#renewing]);
+    const written = Promise.all([
+      this.#isIdle || idle,
+      this.#polling,
+      this.#renewing,
+      this.#site.probing,
+    ]);
     await deadline(written, LAST_WRITES_MS, noop);
     this.#givenUp.abort();
   }

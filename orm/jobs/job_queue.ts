@@ -16,16 +16,23 @@ import { DatabaseError } from "../errors.ts";
 import { RIGHTS } from "../execution/rights.ts";
 import { Session } from "../session.ts";
 import { Transaction } from "../transaction.ts";
-import { Definition, DURATION, PRIORITY } from "./_definition.ts";
-import { originOf } from "./_origin.ts";
-import { newJobId, Store } from "./_store.ts";
+import { KEY_HOLDER } from "./_attempt.ts";
+import { Cron } from "./_cron.ts";
+import { Definition, DURATION, NAME, PRIORITY, SCHEDULE_RULES } from "./_definition.ts";
+import { isTenant, originOf } from "./_origin.ts";
+import { Statements } from "./_statements.ts";
+import { type NewJob, newJobId, Store } from "./_store.ts";
 import { JOB_FAILED, Worker } from "./_worker.ts";
 import type {
   CancelResult,
   EnqueueOptions,
   Job,
+  JobCount,
+  JobFilter,
+  JobGauge,
   JobOptions,
   JobRecord,
+  JobSchedule,
   JobWorker,
   JobWorkerOptions,
   ListJobsOptions,
@@ -39,6 +46,8 @@ import type {
 export interface JobQueueOptions {
   /** The clock of delays, schedules and leases, for tests. @default {the database's} */
   clock?: Clock | undefined;
+  /** The schema that holds the tables, as given to `jobTables()`. @default {the connection's} */
+  schema?: string;
 }
 
 /** A claim has a select for each name, and SQLite joins no more than this. */
@@ -69,8 +78,11 @@ const ENQUEUE_RULES = {
   },
   priority: PRIORITY,
   key: "string",
+  replace: "boolean",
+  group: "string",
 } as const;
-const ENQUEUE_POLICY = guarding("key");
+const ENQUEUE_POLICY = guarding("key", "group");
+const ITEM_RULES = { ...ENQUEUE_RULES, input: "any" } as const;
 const WORKER_RULES = {
   concurrency: integer(1),
   only: "array",
@@ -82,12 +94,21 @@ const WORKER_RULES = {
   log: "log",
   tracer: "object",
 } as const;
-const LIST_RULES = {
-  state: oneOf("delayed", "ready", "running", "cancelling", "done", "failed", "cancelled"),
+const FILTER_RULES = {
+  state: oneOf(
+    "delayed",
+    "ready",
+    "running",
+    "cancelling",
+    "done",
+    "failed",
+    "cancelled",
+    "scheduled",
+  ),
   name: "string",
-  limit: integer(1),
-  after: ID,
+  key: "string",
 } as const;
+const LIST_RULES = { ...FILTER_RULES, limit: integer(1), after: ID } as const;
 
 /** Makes a transaction wait for a call. The call itself refuses what is not a session. */
 function watched<T>(session: Session, call: Promise<T>): Promise<T> {
@@ -95,13 +116,47 @@ function watched<T>(session: Session, call: Promise<T>): Promise<T> {
 }
 
 /** A rule of options would not say what is wrong, since it takes a key for a secret. */
-function checkKey(key: string): void {
+function checkKey(owner: string, option: string, key: string | undefined): void {
+  if (typeof key !== "string") return;
   const refuse = (reason: string): never => {
-    throw new DatabaseError("bad_query", `Cannot use enqueue(): "key" ${reason}`);
+    throw new DatabaseError("bad_query", `Cannot use ${owner}: "${option}" ${reason}`);
   };
-  if (key === "") refuse("is empty. Leave it out for a job without a key");
+  if (key === "") refuse(`is empty. Leave it out for a job without a ${option}`);
   if (key.length > MAX_KEY_LENGTH) refuse(`has over ${MAX_KEY_LENGTH} characters`);
   if (!key.isWellFormed() || key.includes("\0")) refuse("has a NUL or a lone surrogate");
+}
+
+/** Checks the filter of a change, which must not select every job by mistake. */
+function checkFilter(owner: string, given: JobFilter): JobFilter {
+  const filter = checkOptions(owner, given, FILTER_RULES, guarding("state", "name", "key"));
+  if ((filter.state ?? filter.name ?? filter.key) !== undefined) return filter;
+  throw new DatabaseError("bad_query", `Cannot use ${owner}: give it a "name", "state" or "key"`);
+}
+
+/** Returns the row of a job. Its id and its input are fixed before this first waits. */
+async function createJob(
+  owner: string,
+  definition: Definition,
+  input: unknown,
+  options: EnqueueOptions,
+): Promise<NewJob> {
+  const { name, version } = definition;
+  const { key, replace, group, delayMs, runAt, priority = definition.priority } = options;
+  refuseBoth(owner, options, "delayMs", "runAt", BAD_QUERY);
+  checkKey(owner, "key", key);
+  checkKey(owner, "group", group);
+  if (replace && key === undefined) {
+    throw new DatabaseError("bad_query", `Cannot use ${owner}: "replace" needs a "key"`);
+  }
+
+  const job = { id: newJobId(), name, version, priority, key, replace, group, delayMs };
+  const runAtMs = runAt?.getTime();
+  return {
+    ...job,
+    runAtMs,
+    caller: KEY_HOLDER.getStore(),
+    ...await definition.input.encode(input),
+  };
 }
 
 /**
@@ -135,10 +190,11 @@ export class JobQueue {
 
   /** Makes a queue without any kind of job. */
   constructor(options: JobQueueOptions = {}) {
-    const { clock } = checkOptions("JobQueue", options, { clock: "clock" }, BAD_QUERY);
+    const rules = { clock: "clock", schema: "string" } as const;
+    const { clock, schema } = checkOptions("JobQueue", options, rules, guarding("schema"));
     this.#clock = clock ?? systemClock;
-    this.#sqlite = new Store(true, clock);
-    this.#postgres = new Store(false, clock);
+    this.#sqlite = new Store(new Statements(true, clock, schema));
+    this.#postgres = new Store(new Statements(false, clock, schema));
   }
 
   /**
@@ -182,6 +238,10 @@ export class JobQueue {
       name,
       enqueue: (session, input, how) =>
         watched(session, this.#enqueue(definition, session, input, how)),
+      enqueueMany: (session, items) =>
+        watched(session, this.#enqueueMany(definition, session, items)),
+      schedule: (session, schedule) =>
+        watched(session, this.#schedule(definition, session, schedule)),
     };
   }
 
@@ -193,26 +253,61 @@ export class JobQueue {
   ): Promise<string | undefined> {
     const store = this.#storeOf("enqueue()", session);
     options = checkOptions("enqueue()", options, ENQUEUE_RULES, ENQUEUE_POLICY);
-    refuseBoth("enqueue()", options, "delayMs", "runAt", BAD_QUERY);
-    if (typeof options.key === "string") checkKey(options.key);
     // The caller's transaction may end while the input is validated.
     session.checkEarly();
 
-    const id = newJobId();
-    const isStored = await store.insert(session, {
-      ...originOf(session),
-      id,
-      name: definition.name,
-      priority: options.priority ?? definition.priority,
-      key: options.key,
-      delayMs: options.delayMs,
-      runAtMs: options.runAt?.getTime(),
-      ...await definition.encode(input),
-    });
-    if (!isStored) return undefined;
+    const origin = originOf(session);
+    const job = await createJob("enqueue()", definition, input, options);
+    if ((await store.insert(session, origin, [job])).size === 0) return undefined;
 
     this.#announce(session, this.#wakeWorkers);
-    return id;
+    return job.id;
+  }
+
+  async #enqueueMany(
+    definition: Definition,
+    session: Session,
+    items: readonly (EnqueueOptions & { input: unknown })[],
+  ): Promise<(string | undefined)[]> {
+    const owner = "enqueueMany()";
+    const store = this.#storeOf(owner, session);
+    checkValue(owner, "jobs", items, "array", BAD_QUERY);
+    const checked = items.map((item) => checkOptions(owner, item, ITEM_RULES, ENQUEUE_POLICY));
+    session.checkEarly();
+
+    const origin = originOf(session);
+    const jobs = await Promise.all(
+      checked.map((item) => createJob(owner, definition, item.input, item)),
+    );
+    const insert = (tx: Session) => store.insert(tx, origin, jobs);
+    const stored =
+      await (session instanceof Transaction ? insert(session) : session.transaction(insert));
+
+    this.#announce(session, this.#wakeWorkers);
+    return jobs.map(({ id }) => stored.has(id) ? id : undefined);
+  }
+
+  async #schedule(
+    definition: Definition,
+    session: Session,
+    schedule: JobSchedule<unknown> & { key?: string },
+  ): Promise<string> {
+    const owner = "schedule()";
+    const store = this.#storeOf(owner, session);
+    const rules = { ...SCHEDULE_RULES, key: "string" } as const;
+    const policy = { ...guarding("timeZone", "key"), required: ["cron"] };
+    const { cron, timeZone = "UTC", input, ...options } = checkOptions(
+      owner,
+      schedule,
+      rules,
+      policy,
+    );
+    const times = new Cron(cron, timeZone);
+    session.checkEarly();
+
+    const origin = { ...originOf(session), trace: null };
+    const job = await createJob(owner, definition, input, options);
+    return await store.schedule(session, origin, job, times);
   }
 
   /** Tells this process's workers, which hear no notice on SQLite or behind a pooler. */
@@ -299,11 +394,18 @@ export class JobQueue {
     options: JobWorkerOptions,
     run: (worker: Worker) => Promise<T>,
   ): Promise<T> {
-    const store = this.#storeOf(owner, checkValue(owner, "db", db, DATABASE, BAD_QUERY));
+    const { statements } = this.#storeOf(owner, checkValue(owner, "db", db, DATABASE, BAD_QUERY));
     const definitions = this.#choose(owner, options.only);
     return outsideTrace(() =>
       outsideTransaction(async () => {
-        const worker = new Worker({ ...options, db, store, definitions, clock: this.#clock });
+        const worker = new Worker({
+          ...options,
+          db,
+          statements,
+          definitions,
+          known: this.#definitions,
+          clock: this.#clock,
+        });
         this.#workers.add(worker);
         worker.finished.then(() => this.#workers.delete(worker));
         try {
@@ -355,6 +457,138 @@ export class JobQueue {
   }
 
   /**
+   * Counts the stored jobs by name and state, with the age of the oldest. It reads all of them.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * await greet.enqueue(db);
+   * const [ready] = await jobs.counts(db);
+   * assertEquals(ready?.count, 1);
+   * ```
+   */
+  async counts(session: Session): Promise<JobCount[]> {
+    return await this.#storeOf("counts()", session).count(session);
+  }
+
+  /**
+   * Returns the {@linkcode counts} as the gauges `jobs` and `jobs_oldest_age_seconds`, with the labels
+   * `name` and `state`. Export them with `metrics.register(() => jobs.metrics(db))`.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * await greet.enqueue(db);
+   * const [gauge] = await jobs.metrics(db);
+   * assertEquals(gauge?.points, [{ labels: { name: "greet", state: "ready" }, value: 1 }]);
+   * ```
+   */
+  async metrics(session: Session): Promise<JobGauge[]> {
+    const counts = await this.counts(session);
+    const gauge = (name: string, help: string, read: (row: JobCount) => number): JobGauge => {
+      const points = counts.map((row) => ({
+        labels: { name: row.name, state: row.state },
+        value: read(row),
+      }));
+      return { name, type: "gauge", help, points };
+    };
+    return [
+      gauge("jobs", "Stored jobs.", ({ count }) => count),
+      gauge(
+        "jobs_oldest_age_seconds",
+        "Time since the oldest job was due.",
+        ({ oldestAgeMs }) => oldestAgeMs / 1_000,
+      ),
+    ];
+  }
+
+  /**
+   * Keeps all workers from claiming the jobs of a name, and its schedules from firing, until
+   * {@linkcode resume}. Jobs can still be queued, and those that a worker holds still run.
+   *
+   * @throws {DatabaseError} With code `denied` for a tenant's handle, since it stops every tenant.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * await greet.enqueue(db);
+   * await jobs.pause(db, "greet");
+   * assertEquals((await jobs.runDue(db)).done, 0);
+   * ```
+   */
+  pause(session: Session, name: string): Promise<void> {
+    return watched(session, this.#setPaused("pause()", session, name, true));
+  }
+
+  /**
+   * Ends the {@linkcode pause} of a name.
+   *
+   * @throws {DatabaseError} With code `denied` for a tenant's handle.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * await jobs.pause(db, "greet");
+   * await greet.enqueue(db);
+   * await jobs.resume(db, "greet");
+   * assertEquals((await jobs.runDue(db)).done, 1);
+   * ```
+   */
+  resume(session: Session, name: string): Promise<void> {
+    return watched(session, this.#setPaused("resume()", session, name, false));
+  }
+
+  async #setPaused(
+    owner: string,
+    session: Session,
+    name: string,
+    isPaused: boolean,
+  ): Promise<void> {
+    const store = this.#storeOf(owner, session);
+    checkValue(owner, "name", name, NAME, BAD_QUERY);
+    if (isTenant(session)) {
+      throw new DatabaseError(
+        "denied",
+        `Cannot use ${owner} with a handle from actAs(): it affects all tenants`,
+      );
+    }
+    await store.setPaused(session, name, isPaused);
+    this.#announce(session, this.#wakeWorkers);
+  }
+
+  /**
    * Makes a failed, cancelled or delayed job ready, with all of its retries and without its errors.
    * Returns whether there was such a job. One that is still `cancelling` cannot be retried.
    *
@@ -381,9 +615,41 @@ export class JobQueue {
 
   async #retry(session: Session, id: string): Promise<boolean> {
     checkValue("retry()", "id", id, ID, BAD_QUERY);
-    const isFound = await this.#storeOf("retry()", session).retry(session, id.toLowerCase());
-    if (isFound) this.#announce(session, this.#wakeWorkers);
-    return isFound;
+    const count = await this.#storeOf("retry()", session).retry(session, { id: id.toLowerCase() });
+    if (count > 0) this.#announce(session, this.#wakeWorkers);
+    return count > 0;
+  }
+
+  /**
+   * Like {@linkcode retry}, for all jobs that a filter selects. Returns their number. It passes over
+   * a job whose key is taken, and of several with one key it retries the newest.
+   *
+   * @throws {DatabaseError} With code `bad_query` for an empty filter.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * await greet.enqueue(db, undefined, { delayMs: 60_000 });
+   * assertEquals(await jobs.retryAll(db, { name: "greet", state: "delayed" }), 1);
+   * ```
+   */
+  retryAll(session: Session, filter: JobFilter): Promise<number> {
+    return watched(session, this.#retryAll(session, filter));
+  }
+
+  async #retryAll(session: Session, filter: JobFilter): Promise<number> {
+    const store = this.#storeOf("retryAll()", session);
+    const count = await store.retry(session, checkFilter("retryAll()", filter));
+    if (count > 0) this.#announce(session, this.#wakeWorkers);
+    return count;
   }
 
   /**
@@ -414,12 +680,47 @@ export class JobQueue {
 
   async #cancel(session: Session, id: string): Promise<CancelResult> {
     checkValue("cancel()", "id", id, ID, BAD_QUERY);
-    const storedId = id.toLowerCase();
-    const state = await this.#storeOf("cancel()", session).cancel(session, storedId);
-    if (state === "cancelling") {
-      this.#announce(session, () => this.#workers.forEach((worker) => worker.cancel(storedId)));
-    }
-    return state;
+    const rows = await this.#storeOf("cancel()", session).cancel(session, { id: id.toLowerCase() });
+    this.#announceCancelled(session, rows);
+    return rows[0]?.[1];
+  }
+
+  /**
+   * Like {@linkcode cancel}, for all jobs that a filter selects. Returns their number. It ends
+   * schedules only if the filter's state is `scheduled`.
+   *
+   * @throws {DatabaseError} With code `bad_query` for an empty filter.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * await greet.enqueue(db, undefined, { key: "ada" });
+   * assertEquals(await jobs.cancelAll(db, { name: "greet", key: "ada" }), 1);
+   * ```
+   */
+  cancelAll(session: Session, filter: JobFilter): Promise<number> {
+    return watched(session, this.#cancelAll(session, filter));
+  }
+
+  async #cancelAll(session: Session, filter: JobFilter): Promise<number> {
+    const store = this.#storeOf("cancelAll()", session);
+    const rows = await store.cancel(session, checkFilter("cancelAll()", filter));
+    this.#announceCancelled(session, rows);
+    return rows.length;
+  }
+
+  #announceCancelled(session: Session, rows: readonly [string, CancelResult][]): void {
+    const ids = new Set(rows.filter(([, state]) => state === "cancelling").map(([id]) => id));
+    if (ids.size === 0) return;
+    this.#announce(session, () => this.#workers.forEach((worker) => worker.cancel(ids)));
   }
 
   #storeOf(owner: string, session: Session): Store {

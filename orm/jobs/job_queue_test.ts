@@ -136,7 +136,7 @@ jobsTest("A schedule fires once among replicas, also after a pause", async (db, 
     await clock.advance(hours * HOUR_MS);
     await Promise.all(replicas.map((replica) => replica.runDue(db)));
   }
-  assertEquals(times, ["7 03-28T01:30", "7 03-29T00:30", "7 03-30T00:30"]);
+  assertEquals(times, ["7 03-28T01:30", "7 03-29T00:30", "7 04-01T00:30"]);
 });
 
 jobsTest(
@@ -485,9 +485,15 @@ Deno.test("`enqueue()` refuses bad input, and stores nothing", async () => {
     [() => any.enqueue(db, 1, { key: "" }), '"key" is empty'],
     [() => any.enqueue(db, 1, { key: "k".repeat(501) }), "over 500 characters"],
     [() => any.enqueue(db, 1, { key: "\0" }), "a NUL"],
+    [() => any.enqueue(db, 1, { replace: true }), 'needs a "key"'],
+    [() => any.enqueue(db, 1, { group: "" }), '"group" is empty'],
+    [() => any.enqueueMany(db, [{ input: 1 }, { input: NaN }]), "Invalid input"],
+    [() => any.schedule(db, { cron: "often" }), "five fields"],
     [() => jobs.cancel(db, "7"), "UUID"],
+    [() => jobs.cancelAll(db, {}), "give it a"],
+    [() => jobs.retryAll(db, { name: undefined as never, state: "failed" }), '"name" is undefined'],
   ];
-  for (const input of [{ at: new Date(0) }, new Map(), NaN, 1n, noop, cycle]) {
+  for (const input of [{ at: new Date(NaN) }, new Map(), NaN, noop, cycle]) {
     calls.push([() => any.enqueue(db, input), "Invalid input for the job any"]);
   }
   for (const [call, message] of calls) await assertRejects(call, DatabaseError, message);

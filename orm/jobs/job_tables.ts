@@ -1,14 +1,15 @@
 /**
- * The tables of jobs, in format 1. Times are epoch milliseconds.
+ * The tables of jobs, in format 2. Times are epoch milliseconds.
  *
  * `groundwork_jobs` has a row for each job. Its `wake_at` is the time at which the state ends by
  * itself: a delay is over, a lease runs out, or a finished job is removed. Only a job that is `ready`
  * is in the index that workers take from, so neither delayed jobs nor those of other names are read.
  *
- * `groundwork_job_types` has a row for each name. Its lock guards the name's concurrency limit, and
- * it holds the time at which the name's schedule last fired.
+ * `groundwork_job_types` has a row for each name. Its lock guards the name's limits, and it holds the
+ * time at which the name's schedule last fired.
  *
- * Each row states its format, and a check holds its table to that format.
+ * Each row states its format, and a check holds its table to the formats that it can have. Format 2
+ * only adds columns that have a default, so code for format 1 goes on working with these tables.
  */
 import { checkOptions, either } from "../../_internal/options.ts";
 import { guarding } from "../base/options.ts";
@@ -23,20 +24,26 @@ import { quoteText } from "../sql_text/sql_tokens.ts";
 import { table, type TableBase, type TableOptions } from "../table.ts";
 
 /** The version of the tables. */
-export const FORMAT = 1;
+export const FORMAT = 2;
 
 /** The condition of the index of keys. */
 export const HOLDS_KEY =
   `"key" IS NOT NULL AND state <> 'failed' AND state <> 'cancelled' AND state <> 'cancelling'`;
 
 /**
- * Options of {@linkcode jobTables}. Either one turns on row-level security for the jobs, which needs
- * PostgreSQL. A tenant then reads, queues and changes only jobs that run with its own role and its
+ * Options of {@linkcode jobTables}. `tenantRole` and `tenantSetting` each turn on row-level
+ * security for the jobs, which needs PostgreSQL. A tenant then reads, queues and changes only jobs that run with its own role and its
  * own value of the setting.
  *
  * @category Start here
  */
 export interface JobTablesOptions {
+  /**
+   * The schema that holds the tables. Give the `JobQueue` the same.
+   *
+   * @default {the connection's schema}
+   */
+  schema?: string;
   /**
    * The roles that tenants take with `actAs()`. They get `SELECT`, `INSERT` and `UPDATE` on the jobs.
    *
@@ -54,7 +61,11 @@ export interface JobTablesOptions {
 
 type Guards = Pick<TableOptions, "policies" | "forceRowSecurity" | "grants">;
 
-const RULES = { tenantRole: either("string", "strings"), tenantSetting: "string" } as const;
+const RULES = {
+  schema: "string",
+  tenantRole: either("string", "strings"),
+  tenantSetting: "string",
+} as const;
 
 /** A condition that is written in the same way for both databases. */
 function portable(condition: string): Sql {
@@ -106,7 +117,7 @@ function guardsOf(roles: readonly string[], setting: string | undefined, tenant:
  */
 export function jobTables(options: JobTablesOptions = {}): [jobs: TableBase, types: TableBase] {
   const guards = guarding(...Object.keys(RULES));
-  const { tenantRole, tenantSetting } = checkOptions("jobTables()", options, RULES, guards);
+  const { schema, tenantRole, tenantSetting } = checkOptions("jobTables()", options, RULES, guards);
   if (tenantRole?.length === 0) {
     throw new DatabaseError("bad_query", 'Cannot use jobTables(): "tenantRole" names no role');
   }
@@ -116,6 +127,9 @@ export function jobTables(options: JobTablesOptions = {}): [jobs: TableBase, typ
   const tenant = setting === undefined
     ? sql<string>`''`
     : sql<string>`coalesce(${currentSetting(setting)}, '')`;
+
+  const place = schema === undefined ? {} : { schema };
+  const hasFormat = portable(`format >= 1 AND format <= ${FORMAT}`);
 
   const jobs = table("groundwork_jobs", {
     id: uuid().primaryKey(),
@@ -127,7 +141,7 @@ export function jobTables(options: JobTablesOptions = {}): [jobs: TableBase, typ
     failures: integer().notNull().default(0),
     /** The leases that have run out. */
     crashes: integer().notNull().default(0),
-    /** 1 for a job that may be what crashes its workers. */
+    /** Workers of format 1 claim only jobs that have 0 or 1 here, so 2 keeps them away. */
     is_suspect: integer().notNull().default(0),
     bypasses_policies: integer().notNull().default(0),
     /** The fencing token of the claim that holds the job. */
@@ -146,14 +160,28 @@ export function jobTables(options: JobTablesOptions = {}): [jobs: TableBase, typ
     input: text(),
     /** Texts that each end with U+001E. */
     errors: text().notNull().default(""),
-    /** JSON: the properties that the schema read and returned when the job was queued. See `_shape.ts`. */
+    /** Only code for format 1 uses it. */
     shape: text(),
+    /** JSON: the places of the input's dates and `bigint`s. See `_input_json.ts`. */
+    types: text(),
+    /** The lowest `version` of a definition that may run the job. */
+    version: integer().notNull().default(0),
+    group: text().notNull().default(""),
+    /** 1 for a job whose key a replacement took while it ran. */
+    is_replaced: integer().notNull().default(0),
+    /** The lease under which the job has started by itself, after several crashes. */
+    sole_lease: uuid(),
+    /** For a schedule: its expression, a space and its time zone. */
+    cron: text(),
+    /** For a schedule: the job that it queued last. */
+    last_job: uuid(),
   }, (t) => ({
-    checks: { groundwork_jobs_format: portable(`format = ${FORMAT}`) },
+    ...place,
+    checks: { groundwork_jobs_format: hasFormat },
     indexes: [
       {
-        name: "groundwork_jobs_ready",
-        columns: [t.name, t.is_suspect, desc(t.priority), t.run_at, t.id],
+        name: "groundwork_jobs_due",
+        columns: [t.name, desc(t.priority), t.run_at, t.id],
         where: portable("state = 'ready'"),
       },
       {
@@ -177,7 +205,11 @@ export function jobTables(options: JobTablesOptions = {}): [jobs: TableBase, typ
     format: integer().notNull(),
     schedule: text().notNull(),
     fired_at: integer().notNull(),
-  }, () => ({ checks: { groundwork_job_types_format: portable(`format = ${FORMAT}`) } }));
+    last_job: uuid(),
+    is_paused: integer().notNull().default(0),
+    /** JSON: the recent starts that count towards a rate. See `_rates.ts`. */
+    starts: text().notNull().default("{}"),
+  }, () => ({ ...place, checks: { groundwork_job_types_format: hasFormat } }));
 
   return [jobs, types];
 }

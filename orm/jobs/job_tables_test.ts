@@ -1,9 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ManualClock } from "../../_internal/manual_clock.ts";
+import { JsonSchema } from "../../parser/json/mod.ts";
 import {
   checkSchema,
   DatabaseError,
   generateMigration,
-  memory,
   migrateUp,
   open,
   raw,
@@ -12,6 +13,7 @@ import {
 import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { JobQueue, jobTables } from "../jobs.ts";
+import { migrateJobTables } from "./_test_jobs.ts";
 import FORMAT_1 from "./testdata/format_1.json" with { type: "json" };
 import { NUMBER } from "./testdata/number_schema.ts";
 
@@ -37,10 +39,9 @@ function watchedQueue() {
   return { jobs, who, seen };
 }
 
-databaseTest("The tables of format 1 open whole, and need no migration", async (db) => {
+databaseTest("The tables of format 1 ask for a migration, and then open whole", async (db) => {
   await db.script(FORMAT_1[db.dialect.name === "sqlite" ? "sqlite" : "postgres"].join(";\n"));
   await db.script(FORMAT_1.rows.join(";\n"));
-  assertEquals((await checkSchema(db, jobTables())).statements, []);
 
   const jobs = new JobQueue();
   const runs: number[][] = [];
@@ -48,6 +49,11 @@ databaseTest("The tables of format 1 open whole, and need no migration", async (
     input: NUMBER,
     run: (n, job) => runs.push([n, job.attempt]),
   });
+  await assertRejects(() => job.enqueue(db, 9), DatabaseError, "not in format 2");
+  await assertRejects(() => jobs.start(db), DatabaseError, "and migrate");
+
+  await migrateJobTables(db);
+  assertEquals((await checkSchema(db, jobTables())).statements, []);
   assertEquals(await job.enqueue(db, 9, { key: "first" }), undefined);
   await jobs.runDue(db);
   assertEquals(runs, [[1, 1], [2, 2], [3, 2]]);
@@ -55,28 +61,79 @@ databaseTest("The tables of format 1 open whole, and need no migration", async (
   assertEquals(left, [["failed", "Error: a", "Error: b"], ["cancelled"]]);
 });
 
-databaseTest(
-  "Tables without the column `shape` ask for a migration, and keep their jobs",
-  async (db) => {
-    await db.createTables(...jobTables());
-    const jobs = new JobQueue();
-    const job = jobs.define("stored", { input: NUMBER, run() {} });
-    await job.enqueue(db, 1);
-    await db.script("ALTER TABLE groundwork_jobs DROP COLUMN shape");
-    await assertRejects(() => job.enqueue(db, 2), DatabaseError, "and migrate");
-    await assertRejects(() => jobs.runDue(db), DatabaseError, "and migrate");
+databaseTest("The statements of format 1 work beside those of format 2", async (db) => {
+  await db.createTables(...jobTables());
+  await db.script(FORMAT_1.rows.join(";\n"));
+  const jobs = new JobQueue();
+  const anything = new JsonSchema(true);
+  await jobs.define("plain", { input: anything, run() {} }).enqueue(db, { n: 1 });
+  await jobs.define("typed", { input: anything, run() {} }).enqueue(db, { n: 1n });
+  await jobs.define("newer", { version: 1, run() {} }).enqueue(db);
 
-    await db.script((await checkSchema(db, jobTables())).statements.join(";\n"));
-    assertEquals(await jobs.runDue(db), { done: 1, errors: [] });
-  },
-);
+  const claimed = await db.query(sql`UPDATE groundwork_jobs SET state = 'running', format = 1
+    WHERE state = 'ready' AND is_suspect IN (0, 1) AND name <> 'stored' RETURNING name, input, shape`);
+  assertEquals(claimed, [{ name: "plain", input: '{"n":1}', shape: null }]);
+});
 
-Deno.test("Tables of another format are refused", async () => {
-  await using db = memory();
-  await db.script(FORMAT_1.sqlite.join(";\n").replaceAll("format = 1", "format = 2"));
+serverTest("The tables can be in a schema of their own", async () => {
+  await using db = open(await cluster.createDatabase());
+  const schema = "Back:ground";
+  await migrateUp(db, [(await generateMigration([], jobTables({ schema }), "jobs", {}, db))!]);
+  const jobs = new JobQueue({ schema });
+  const job = jobs.define("job", { concurrency: 1, run() {} });
+  for (const replace of [false, true]) await job.enqueue(db, undefined, { key: "a", replace });
+
+  assertEquals(await jobs.runDue(db), { done: 1, errors: [] });
+  await assertRejects(() => new JobQueue().list(db), DatabaseError, "do not exist");
+});
+
+serverTest("Without a policy, a tenant's handle still reaches only its own jobs", async () => {
+  await using db = open(await cluster.createDatabase());
+  const role = uniqueRole();
+  await db.createTables(...jobTables());
+  await db.script(`CREATE ROLE ${role}; GRANT ALL ON ALL TABLES IN SCHEMA public TO ${role}`);
   const { jobs, who } = watchedQueue();
-  await assertRejects(() => who.enqueue(db), DatabaseError, "not in format 1");
-  await assertRejects(() => jobs.start(db), DatabaseError, "not in format 1");
+  const as = (org: string) => db.actAs({ role, settings: { "app.org": org } });
+  const id = (await who.enqueue(as("acme"), undefined, { delayMs: 60_000, key: "a" }))!;
+
+  const globex = as("globex");
+  assertEquals(await jobs.list(globex), []);
+  assertEquals(await jobs.counts(globex), []);
+  assertEquals(await jobs.cancel(globex, id), undefined);
+  assertEquals(await jobs.retry(globex, id), false);
+  assertEquals(await jobs.cancelAll(globex, { name: "who" }), 0);
+  assertEquals(await jobs.retryAll(globex, { name: "who" }), 0);
+  await assertRejects(() => jobs.pause(globex, "who"), DatabaseError, "all tenants");
+  await who.enqueue(globex, undefined, { key: "a", replace: true });
+
+  assertEquals((await jobs.list(as("acme"))).map((job) => job.id), [id]);
+  assertEquals((await jobs.list(db)).length, 2);
+});
+
+serverTest("Each tenant has its own schedule and its own rate", async () => {
+  await using db = open(await cluster.createDatabase());
+  const role = uniqueRole();
+  await db.script(`CREATE ROLE ${role}`);
+  await db.createTables(...jobTables({ tenantRole: role, tenantSetting: "app.tenant" }));
+  const clock = new ManualClock(0);
+  const jobs = new JobQueue({ clock });
+  const seen: unknown[] = [];
+  const who = jobs.define("who", {
+    perGroup: { rate: { limit: 1, windowMs: 1_000 } },
+    run: async (_, job) => seen.push((await job.db.query(WHO))[0]!.tenant),
+  });
+  const as = (tenant: string, user: number) =>
+    db.actAs({ role, settings: { "app.tenant": tenant, "app.user": user } });
+
+  await who.schedule(as("red", 1), { cron: "@daily" });
+  await who.schedule(as("red", 2), { cron: "@hourly" });
+  await who.schedule(as("blue", 3), { cron: "@hourly" });
+  assertEquals((await jobs.list(as("red", 4))).map((job) => job.schedule), ["@hourly UTC"]);
+
+  await clock.advance(3_600_000);
+  await who.enqueue(as("red", 5));
+  await jobs.runDue(db);
+  assertEquals(seen.toSorted(), ["blue", "red"]);
 });
 
 serverTest("A tenant queues its own jobs, and can neither read nor forge another's", async () => {

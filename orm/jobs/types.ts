@@ -18,8 +18,8 @@ export interface Job<Input> {
    * role and the settings of the session's `actAs()`, in the trace that is active now.
    *
    * @returns The job's id, or `undefined` if another job has its `key`.
-   * @throws {DatabaseError} With code `bad_value` if the schema refuses the input, JSON cannot hold
-   * it, or it has over 1 MiB. Nothing has been sent then, so the transaction can go on.
+   * @throws {DatabaseError} With code `bad_value` if the schema refuses the input, or what would be
+   * stored has over 1 MiB or is not made of JSON, dates and `bigint`s. Nothing has been sent then, so the transaction can go on.
    *
    * @example
    * ```ts
@@ -37,6 +37,55 @@ export interface Job<Input> {
    * ```
    */
   enqueue(session: Session, input: Input, options?: EnqueueOptions): Promise<string | undefined>;
+  /**
+   * Queues several jobs, each with its input and the options of {@linkcode enqueue}: all, or none if
+   * it throws. One statement stores a thousand.
+   *
+   * @returns For each job its id, or `undefined` if another job has its `key`.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * await greet.enqueueMany(db, [{ input: undefined }, { input: undefined, priority: 1 }]);
+   * assertEquals((await jobs.runDue(db)).done, 2);
+   * ```
+   */
+  enqueueMany(
+    session: Session,
+    jobs: readonly (EnqueueOptions & { input: Input })[],
+  ): Promise<(string | undefined)[]>;
+  /**
+   * Adds a schedule for the session's tenant, or changes the one that it has under this `key`. Its
+   * jobs run with the role and the settings of the session. It is listed as a job in the state
+   * `scheduled`, and cancelling that ends it.
+   *
+   * @returns The schedule's id.
+   * @throws {DatabaseError} With code `bad_query` for an invalid schedule, and `bad_value` for its input.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * const id = await greet.schedule(db, { cron: "@daily", key: "ada" });
+   * assertEquals(await jobs.cancel(db, id), "cancelled");
+   * ```
+   */
+  schedule(session: Session, schedule: JobSchedule<Input> & { key?: string }): Promise<string>;
 }
 
 /**
@@ -53,11 +102,49 @@ export interface EnqueueOptions {
   priority?: number;
   /**
    * A text of up to 500 characters. The job is not queued if one with the same name, tenant and key
-   * is waiting, running, or kept as done.
+   * is waiting, running, or kept as done. Only that job's own handler can queue its successor.
    *
    * @default {none}
    */
   key?: string;
+  /**
+   * Whether the job takes the place of a waiting one that has its `key`. With `delayMs`, that
+   * debounces. A running one goes on, but is not retried.
+   *
+   * @default {false}
+   */
+  replace?: boolean;
+  /**
+   * A text of up to 500 characters. Jobs with the same name, tenant and group share the limits of
+   * `perGroup`.
+   *
+   * @default {all jobs of a tenant are one group}
+   */
+  group?: string;
+}
+
+/**
+ * The most jobs that start within any window of time.
+ *
+ * @category Jobs
+ */
+export interface JobRate {
+  /** The number of starts. A retry is a start too. */
+  limit: number;
+  /** The length of the window, in milliseconds. */
+  windowMs: number;
+}
+
+/**
+ * Limits that hold for all workers together.
+ *
+ * @category Jobs
+ */
+export interface JobLimits {
+  /** The most jobs that run at once. @default {no limit} */
+  concurrency?: number;
+  /** The most jobs that start within a time. @default {no limit} */
+  rate?: JobRate;
 }
 
 /**
@@ -65,7 +152,7 @@ export interface EnqueueOptions {
  *
  * @category Jobs
  */
-export interface JobOptions<Input, Output> {
+export interface JobOptions<Input, Output> extends JobLimits {
   /**
    * A Standard Schema. It checks the input when a job is queued, and again before it runs.
    *
@@ -74,6 +161,13 @@ export interface JobOptions<Input, Output> {
   input?: StandardSchema<Input, Output>;
   /** Does the work, with the schema's output. The job is done when it returns, and fails if it throws. */
   run: (input: Output, job: JobContext) => unknown;
+  /**
+   * Raise it when older releases must not run the jobs that this one queues. A worker runs the jobs
+   * of its own version and of lower ones.
+   *
+   * @default {0}
+   */
+  version?: number;
   /** How often a job runs again after an error, up to 1,000. @default {20} */
   retries?: number;
   /**
@@ -87,8 +181,8 @@ export interface JobOptions<Input, Output> {
   maxBackoffMs?: number;
   /** Fails an attempt after this many milliseconds, and aborts its signal. @default {no limit} */
   timeoutMs?: number;
-  /** The most jobs of this name that run at once, on all workers together. @default {no limit} */
-  concurrency?: number;
+  /** Limits for each tenant, or each `group` of a tenant. @default {none} */
+  perGroup?: JobLimits;
   /** The priority of jobs that are queued without one. @default {0} */
   priority?: number;
   /** How long a job that is done stays in the table and holds its key, in milliseconds. @default {0} */
@@ -98,7 +192,8 @@ export interface JobOptions<Input, Output> {
 }
 
 /**
- * The times at which a job is queued. Times that pass while no worker runs give one job together.
+ * The times at which a job is queued. A time is skipped while the schedule's last job is unfinished.
+ * Times that pass while no worker runs give one job, for the latest.
  *
  * A time that the clocks skip in spring moves forward by the gap. A time that they repeat in autumn
  * counts once, unless the schedule names every hour.
@@ -106,7 +201,10 @@ export interface JobOptions<Input, Output> {
  * @category Jobs
  */
 export interface JobSchedule<Input> {
-  /** The five fields of a crontab: minute, hour, day of the month, month and day of the week. */
+  /**
+   * The five fields of a crontab: minute, hour, day of the month, month and day of the week. They
+   * take `L` for the last day of a month, and `fri#2` or `5L` for its second or last Friday.
+   */
   cron: string;
   /** An IANA name, such as `Europe/Berlin`. @default {"UTC"} */
   timeZone?: string;
@@ -162,6 +260,10 @@ export interface JobContext {
     run: (transaction: Transaction) => Promise<T>,
     options?: Pick<TransactionOptions, "isolation" | "retries" | "timeoutMs">,
   ): Promise<T>;
+  /** Ends the handler by throwing the error, and fails the job without further retries. */
+  readonly fail: (error: Error | string) => never;
+  /** Ends the handler by throwing, and runs the job again after a delay. That uses up no retry. */
+  readonly snooze: (delayMs: number) => never;
 }
 
 /**
@@ -174,7 +276,8 @@ export interface JobContext {
  *   when that worker lets go, or `done` if it succeeds before the worker learns of the cancellation;
  * - `done`: it has succeeded, and stays for its `keepMs`;
  * - `failed`: it has used up its retries, and stays until it is retried or cancelled;
- * - `cancelled`: it is not running and will not run, and stays for a week.
+ * - `cancelled`: it is not running and will not run, and stays for a week;
+ * - `scheduled`: it is a schedule from {@linkcode Job.schedule}, which queues jobs until it is cancelled.
  *
  * @category Stored jobs
  */
@@ -185,7 +288,8 @@ export type JobState =
   | "cancelling"
   | "done"
   | "failed"
-  | "cancelled";
+  | "cancelled"
+  | "scheduled";
 
 /**
  * The result of {@linkcode JobQueue.cancel}: the job's new state, or `undefined` if it does not
@@ -221,6 +325,54 @@ export interface JobRecord {
   readonly tenant: string | undefined;
   /** The error of each attempt that failed, oldest first, with its stack. */
   readonly errors: readonly string[];
+  /** For a schedule, its expression and its time zone. Its `runAt` is its next time. */
+  readonly schedule?: string;
+}
+
+/**
+ * The number of jobs with one name and state.
+ *
+ * @category Stored jobs
+ */
+export interface JobCount {
+  /** The name of their definition. */
+  readonly name: string;
+  /** Their state. */
+  readonly state: JobState;
+  /** Their number. */
+  readonly count: number;
+  /** The milliseconds since the earliest `runAt` among them, or 0 if that has not come. */
+  readonly oldestAgeMs: number;
+}
+
+/**
+ * A gauge, as a collector of `Metrics` returns it.
+ *
+ * @category Stored jobs
+ */
+export interface JobGauge {
+  /** The name of the metric. */
+  readonly name: string;
+  /** Its type. */
+  readonly type: "gauge";
+  /** Its description. */
+  readonly help: string;
+  /** A value for each name and state that has jobs. */
+  readonly points: { labels: Record<string, string>; value: number }[];
+}
+
+/**
+ * A selection of stored jobs.
+ *
+ * @category Stored jobs
+ */
+export interface JobFilter {
+  /** Only the jobs in this state. @default {all} */
+  state?: JobState;
+  /** Only the jobs of this name. @default {all} */
+  name?: string;
+  /** Only the jobs with this key, or with the state `scheduled`, the schedules. @default {all} */
+  key?: string;
 }
 
 /**
@@ -228,11 +380,7 @@ export interface JobRecord {
  *
  * @category Stored jobs
  */
-export interface ListJobsOptions {
-  /** Lists only the jobs in this state. @default {all} */
-  state?: JobState;
-  /** Lists only the jobs of this name. @default {all} */
-  name?: string;
+export interface ListJobsOptions extends JobFilter {
   /** The most jobs to list. @default {100} */
   limit?: number;
   /** The last id of the previous page. @default {none} */
@@ -245,13 +393,19 @@ export interface ListJobsOptions {
  * @category Workers
  */
 export interface JobWorkerOptions {
-  /** The most jobs that this worker runs at once. @default {10} */
+  /**
+   * The most jobs that this worker runs at once. If it runs several names, each leaves one place to
+   * the others.
+   *
+   * @default {10, or four fifths of a pool's connections if that is less}
+   */
   concurrency?: number;
   /** The jobs that this worker runs. @default {all that the queue has when the worker starts} */
   only?: readonly Job<never>[];
   /**
    * How long a silent worker keeps its jobs, in milliseconds. It renews its leases three times in
-   * that time, so a handler must not block the event loop for as long.
+   * that time, so a handler must not block the event loop for as long. Its own statements time out
+   * after half of it.
    *
    * @default {30000}
    */

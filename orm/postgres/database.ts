@@ -58,6 +58,7 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
   const pool = new ConnectionPool(merged, connect);
   return poolDriver({
     prepares: merged.prepare !== false,
+    max: pool.max,
     get keepsStatements() {
       return pool.keepsStatements;
     },

@@ -58,6 +58,7 @@ export function toPoolOptions<Connection>(
 /** The part of a pool that the ORM uses. */
 interface Pool extends Pick<BasicConnection, "query" | "close" | "keepsStatements"> {
   readonly prepares: boolean;
+  readonly max: number;
   acquire(signal?: AbortSignal): Promise<Lease<BasicConnection>>;
   check(text: string): void;
   openExtra(): Promise<Lease<BasicConnection>>;
@@ -158,6 +159,10 @@ export class LeasedConnection implements DriverConnection {
     this.#pool = pool;
     this.isShared = !pool.prepares;
     this.processId = lease.connection.processId;
+  }
+
+  get poolSize(): number {
+    return this.#pool.max;
   }
 
   async openAnother(): Promise<LeasedConnection> {

@@ -2,11 +2,10 @@
 /** The driver behind a relay that drops the settings of a login, and one that goes silent. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { once } from "node:events";
-import { connect, createServer } from "node:net";
 import { until } from "../../_internal/testing/until.ts";
 import { DatabaseError, open, sql } from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { startRelay } from "../postgres/_test_relay.ts";
 import { Gate } from "../postgres/_test_waits.ts";
 
 /** Returns a startup message with only the user and the database. */
@@ -16,43 +15,6 @@ function dropSettings(startup) {
   const message = Buffer.concat([startup.subarray(0, 8), Buffer.from(`${kept.join("")}\0`)]);
   message.writeInt32BE(message.length);
   return message;
-}
-
-/** Starts a relay to a test's server. It keeps the server's process ID and its order of settings. */
-async function startRelay(serverUrl, rewrite = (startup) => startup) {
-  const url = new URL(serverUrl);
-  const port = Number(url.port);
-  const sockets = [];
-  let logins = 0;
-  let isDown = false;
-  const listener = createServer((client) => {
-    const server = connect(port, "127.0.0.1");
-    sockets.push(client.on("error", () => {}), server.on("error", () => {}));
-    if (isDown) return;
-
-    client.once("data", (startup) => {
-      logins++;
-      server.write(rewrite(startup));
-      client.pipe(server).pipe(client);
-    });
-  }).listen(0, "127.0.0.1");
-  await once(listener, "listening");
-
-  url.port = listener.address().port;
-  url.searchParams.set("sslmode", "disable");
-  return {
-    url: url.href,
-    countLogins: () => logins,
-    /** Drops all bytes of the open connections, and perhaps of later ones. */
-    silence({ forGood = false } = {}) {
-      isDown = forGood;
-      for (const socket of sockets) socket.unpipe().resume();
-    },
-    async [Symbol.asyncDispose]() {
-      for (const socket of sockets) socket.destroy();
-      await once(listener.close(), "close");
-    },
-  };
 }
 
 postgresTest("settings hold behind a relay that drops them", async () => {

@@ -194,7 +194,8 @@ export class ConnectionPool<Connection extends BasicConnection> {
   keepsStatements = true;
   readonly #connect: (options: ConnectionOptions) => Promise<Connection>;
   readonly #silence: SilenceWatch;
-  readonly #max: number;
+  /** The most connections that it opens. */
+  readonly max: number;
   readonly #slots = new Set<Slot<Connection>>();
   /** Those that nobody uses; the one used last is used next. */
   readonly #idle: Slot<Connection>[] = [];
@@ -229,13 +230,13 @@ export class ConnectionPool<Connection extends BasicConnection> {
       return connection;
     };
     this.connectionOptions = pickOptions(options, CONNECTION_RULES);
-    this.#max = options.max ?? 10;
+    this.max = options.max ?? 10;
 
     const { pipelining = PIPELINING } = options;
     const mayShare = pipelining > 1 && !options.queryTimeoutMs && options.reset !== "always";
-    this.#sharesAll = mayShare && this.#max === 1;
+    this.#sharesAll = mayShare && this.max === 1;
     this.#groups = new ReadGroups(pipelining);
-    if (mayShare && this.#max > 1) {
+    if (mayShare && this.max > 1) {
       this.#quickReads = new QuickReads((words) =>
         outsideTrace(() => this.#runFirst((connection) => findHiddenEffects(connection, words)))
       );
@@ -484,7 +485,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
       } else this.#give(slot);
     }
     while (
-      this.#opening < this.#waiting.length && this.#slots.size + this.#opening < this.#max
+      this.#opening < this.#waiting.length && this.#slots.size + this.#opening < this.max
     ) outsideTrace(() => this.#open());
   }
 

@@ -319,6 +319,15 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     return this.#pool.keepsStatements;
   }
 
+  /**
+   * The most connections that it opens.
+   *
+   * @internal
+   */
+  get max(): number {
+    return this.#pool.max;
+  }
+
   /** @internal */
   openExtra(): Promise<Lease<PostgresConnection>> {
     return this.#pool.openExtra();

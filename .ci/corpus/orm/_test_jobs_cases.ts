@@ -155,11 +155,6 @@ export const cases: Case[] = [
         new Date(at)
       ),
     result: [new Date(5)],
-    difference: {
-      kind: "open",
-      reason: "An input with a `Date` is refused. Pass the date as text.",
-      error: /Date/,
-    },
   },
   {
     task: "Drop a duplicate job",
@@ -183,11 +178,11 @@ export const cases: Case[] = [
       runTheirs(async () => {
         for (const input of [1, 2]) await utils.addJob("mail", input, { jobKey: "ada" });
       }),
+    ours: () =>
+      runOurs(async (mail) => {
+        for (const input of [1, 2]) await mail.enqueue(db, input, { key: "ada", replace: true });
+      }),
     result: [2],
-    difference: {
-      kind: "missing",
-      reason: "A key keeps the first job. To replace a job, cancel it by its id and queue another.",
-    },
   },
   {
     task: "Queue a job's successor under its own key",
@@ -202,12 +197,6 @@ export const cases: Case[] = [
         handle: (page, job, mail) => page === 1 && mail.enqueue(job.db, 2, { key: "ada" }),
       }),
     result: [1, 2],
-    difference: {
-      kind: "open",
-      reason:
-        "The running job still holds its key, so the successor is dropped as a duplicate. Give the successor another key.",
-      result: [1],
-    },
   },
   {
     task: "Cancel a waiting job",
@@ -245,18 +234,16 @@ export const cases: Case[] = [
       (await runTheirs(() =>
         utils.addJobs([1, 2].map((payload) => ({ identifier: "mail", payload })))
       )).sort(),
+    ours: () => runOurs((mail) => mail.enqueueMany(db, [1, 2].map((input) => ({ input })))),
     result: [1, 2],
-    difference: { kind: "missing", reason: "Call `enqueue()` for each job, in one transaction." },
   },
   {
     task: "Run the jobs of one customer in series",
     peer,
     theirs: () => runTheirs(() => utils.addJob("mail", 1, { queueName: "ada" })),
+    ours: () =>
+      runOurs((mail) => mail.enqueue(db, 1, { group: "ada" }), { perGroup: { concurrency: 1 } }),
     result: [1],
-    difference: {
-      kind: "missing",
-      reason: "There are no named queues. `concurrency` limits all jobs of a name together.",
-    },
   },
   {
     task: "Declare a schedule with ranges, lists and steps",

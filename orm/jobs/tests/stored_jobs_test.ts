@@ -20,9 +20,11 @@ import {
 import { JobQueue, jobTables } from "../../jobs.ts";
 import { checkSchema, open } from "../../mod.ts";
 import { cluster, findPrograms, serverTest } from "../../postgres/_test_cluster.ts";
+import { migrateJobTables } from "../_test_jobs.ts";
+import { FORMAT } from "../job_tables.ts";
 
-const FILES = { folder: new URL("../testdata/folders/sqlite/", import.meta.url), format: 1 };
-const DUMPS = { folder: new URL("../testdata/folders/postgres/", import.meta.url), format: 1 };
+const FILES = { folder: new URL("../testdata/folders/sqlite/", import.meta.url), format: FORMAT };
+const DUMPS = { folder: new URL("../testdata/folders/postgres/", import.meta.url), format: FORMAT };
 const START_MS = Date.parse("2025-03-01T00:00Z");
 const HOUR_MS = 3_600_000;
 /** The lines of a dump that are for `psql`, or that change the session. */
@@ -197,6 +199,7 @@ ifAllowed.test("the jobs of a stored SQLite file keep their states, and run once
       using folder = temporaryFolder();
       const { records } = unpackFixture(fixture, folder.path);
       await using db = open(`sqlite:${join(folder.path, "app.db")}`);
+      await migrateJobTables(db);
       await check(db, records);
     }
   }));
@@ -209,6 +212,7 @@ serverTest(
       for (const check of [checkJobs, checkMissedSchedule]) {
         await using db = open(await cluster.createDatabase());
         await db.script(dump);
+        await migrateJobTables(db);
         await check(db, records);
       }
     }),
