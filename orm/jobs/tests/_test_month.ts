@@ -26,7 +26,9 @@ const toHour = (date) => (date - START_MS) / HOUR_MS;
 function createOutages(random, chance, maxHours) {
   let left = 0;
   return () => {
-    if (left === 0 && random() < chance) left = 1 + Math.floor(random() * maxHours);
+    if (left === 0 && random.fraction() < chance) {
+      left = 1 + Math.floor(random.fraction() * maxHours);
+    }
     return left > 0 && left-- > 0;
   };
 }
@@ -133,8 +135,8 @@ export async function simulateMonth(library, url, random) {
     if (hasNews && hour % 24 === NEWS_HOUR) model.news = hour;
     if (!hasNews) model.news = undefined;
 
-    if (random() < 0.2) {
-      const due = hour + Math.floor(random() * 100);
+    if (random.fraction() < 0.2) {
+      const due = hour + Math.floor(random.fraction() * 100);
       await remind.enqueue(db, { user: hour }, { runAt: new Date(START_MS + due * HOUR_MS) });
       model.reminders.push({ user: hour, due });
     }

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { seededRandom } from "../../../_internal/random.ts";
+import { Random } from "../../../_internal/random.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
@@ -12,7 +12,7 @@ ifAllowed.test("A month of outages, releases and crashes goes as a plain model s
     using folder = temporaryFolder();
     const url = `sqlite:${folder.path}/jobs.db`;
     const library = { JobQueue, jobTables, open };
-    const { actual, expected } = await simulateMonth(library, url, seededRandom(seed));
+    const { actual, expected } = await simulateMonth(library, url, new Random(seed));
     assertEquals(actual, expected, `Seed ${seed}`);
   }
 });

@@ -30,6 +30,8 @@ const HOUR_MS = 3_600_000;
 /** The lines of a dump that are for `psql`, or that change the session. */
 const SESSION_LINE = /^(?:--|\\|SET |SELECT pg_catalog\.set_config).*\n/gm;
 
+const TYPED = { at: new Date(5), ids: [7n, 2n ** 60n] };
+
 const mailTo = (to) => ({ to, language: "en", copies: [] });
 
 /** The stored jobs, in the order of `list()`. */
@@ -66,6 +68,13 @@ function createQueue(clock, defaultLanguage, run) {
   };
 }
 
+/** Returns a queue for the rows that only format 2 can hold. */
+function createTypedQueue(clock, run) {
+  const jobs = new JobQueue({ clock });
+  const rate = { limit: 1, windowMs: HOUR_MS };
+  return { jobs, typed: jobs.define("typed", { input: z.any(), version: 1, rate, run }) };
+}
+
 /** Fills the tables, and calls `save(records)` while a worker holds two jobs. */
 async function writeJobs(db, save) {
   const started = { 3: Promise.withResolvers(), 4: Promise.withResolvers() };
@@ -84,6 +93,11 @@ async function writeJobs(db, save) {
   await charge.enqueue(db, 2);
   await jobs.runDue(db);
 
+  const { jobs: typedJobs, typed } = createTypedQueue(clock, () => {});
+  await typed.enqueueMany(db, [{ input: 0 }, { input: TYPED, group: "a" }]);
+  await typed.schedule(db, { cron: "0 2 * * *", input: TYPED });
+  await typedJobs.runDue(db);
+
   await exporting.enqueue(db, 3);
   const unwanted = await exporting.enqueue(db, 4);
   await using _worker = await jobs.start(db, { only: [exporting] });
@@ -101,9 +115,9 @@ async function writeJobs(db, save) {
   }
 }
 
-/** Returns the records of all jobs as JSON data. */
+/** Returns the records of the jobs of `createQueue()` as JSON data. */
 async function listJobs(jobs, db) {
-  return JSON.parse(JSON.stringify(await jobs.list(db)));
+  return JSON.parse(JSON.stringify((await jobs.list(db)).filter(({ name }) => name !== "typed")));
 }
 
 recordFixtures("jobs", async () => {
@@ -193,9 +207,26 @@ async function checkMissedSchedule(db) {
   assertEquals(times, ["2025-03-01T06:30:00.000Z"]);
 }
 
+/** One job waits for the rate's window, and then the added schedule fires. */
+async function checkTypedJobs(db) {
+  const inputs = [];
+  const clock = new ManualClock(START_MS);
+  const { jobs } = createTypedQueue(clock, (input) => inputs.push(input));
+  for (const expected of [[], [TYPED], [TYPED, TYPED]]) {
+    await jobs.runDue(db);
+    assertEquals(inputs, expected);
+    await clock.advance(HOUR_MS);
+  }
+}
+
+function listChecks(fixture) {
+  const isFirst = fixture.href.includes("/format_1_");
+  return [checkJobs, checkMissedSchedule, ...isFirst ? [] : [checkTypedJobs]];
+}
+
 ifAllowed.test("the jobs of a stored SQLite file keep their states, and run once", () =>
   checkFixtures(FILES, async (fixture) => {
-    for (const check of [checkJobs, checkMissedSchedule]) {
+    for (const check of listChecks(fixture)) {
       using folder = temporaryFolder();
       const { records } = unpackFixture(fixture, folder.path);
       await using db = open(`sqlite:${join(folder.path, "app.db")}`);
@@ -209,7 +240,7 @@ serverTest(
   () =>
     checkFixtures(DUMPS, async (fixture) => {
       const { records, dump } = factsOf(fixture);
-      for (const check of [checkJobs, checkMissedSchedule]) {
+      for (const check of listChecks(fixture)) {
         await using db = open(await cluster.createDatabase());
         await db.script(dump);
         await migrateJobTables(db);
