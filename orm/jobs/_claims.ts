@@ -2,7 +2,7 @@
 import type { DriverValue } from "../dialect.ts";
 import type { Definition } from "./_definition.ts";
 import type { StoredInput } from "./_input_json.ts";
-import type { Origin } from "./_origin.ts";
+import { NO_ORIGIN, type Origin } from "./_origin.ts";
 import { Rates } from "./_rates.ts";
 import type { Site } from "./_site.ts";
 import type { Phrases, Steps, Values } from "./_statements.ts";
@@ -61,14 +61,14 @@ export async function claimJobs(site: Site, request: ClaimRequest): Promise<Clai
     lease,
     definition: request.definitions.get(row[1] as string)!,
     input: row[2] as string | null,
-    priority: row[3] as number,
+    priority: row[3] as number | null ?? 0,
     runAtMs: row[4] as number,
-    failures: row[5] as number,
-    crashes: row[6] as number,
+    failures: row[5] as number | null ?? 0,
+    crashes: row[6] as number | null ?? 0,
     isRevoked: false,
-    role: row[7] as string,
-    settings: row[8] as string,
-    bypassesPolicies: row[9] as number,
+    role: row[7] as string | null ?? NO_ORIGIN.role,
+    settings: row[8] as string | null ?? NO_ORIGIN.settings,
+    bypassesPolicies: row[9] as number | null ?? 0,
     trace: row[10] as string | null,
     types: row[11] as string | null,
     key: row[12] as string | null,
@@ -196,11 +196,12 @@ function writeClaim(
 
   const chosen = `SELECT id FROM (${heads.join(" UNION ALL ")}) AS heads
     ${ORDER} LIMIT (SELECT CAST(:count AS bigint))`;
+  // The usual values come back as nulls, which cost nothing to write and to read.
   return [
     `UPDATE groundwork_jobs SET state = 'running', lease = :lease, wake_at = ${now} + :leaseMs
     WHERE ${idIn(chosen)}
-    RETURNING id, name, input, priority, run_at, failures, crashes, "role", settings,
-      bypasses_policies, trace, types, "key"`,
+    RETURNING id, name, input, nullif(priority, 0), run_at, nullif(failures, 0), nullif(crashes, 0),
+      nullif("role", ''), nullif(settings, '{}'), nullif(bypasses_policies, 0), trace, types, "key"`,
     values,
   ];
 }

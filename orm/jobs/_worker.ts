@@ -322,7 +322,7 @@ export class Worker implements JobWorker {
     const last = this.#lastClaim;
     this.#lastClaim = { timeMs: systemClock.monotonic(), ended: this.#done + this.#failed };
     const ended = this.#lastClaim.ended - last.ended;
-    const growth = Math.min(2, AHEAD_MS / (this.#lastClaim.timeMs - last.timeMs));
+    const growth = Math.min(2, AHEAD_MS / Math.max(1, this.#lastClaim.timeMs - last.timeMs));
     return Math.min(MAX_AHEAD, Math.floor(ended * growth));
   }
 
@@ -343,6 +343,7 @@ export class Worker implements JobWorker {
     if (isCrowded) this.#mayHaveOthers = false;
     else this.#mayHaveJobs = false;
 
+    const startMs = systemClock.monotonic();
     let claims: Claim[];
     try {
       claims = await claimJobs(this.#site, { definitions, count, counts });
@@ -359,6 +360,8 @@ export class Worker implements JobWorker {
 
     // SQLite answers at once, so without this a backlog would keep the event loop from turning.
     if (this.#site.isSqlite) await new Promise<void>(immediate);
+    // A slow database is no reason for smaller claims, which would only slow it further.
+    this.#lastClaim.timeMs += systemClock.monotonic() - startMs;
     this.#accept(claims);
   }
 
