@@ -1,6 +1,6 @@
 /**
  * How long a page's query waits beside a backlog of 30,000 jobs, with default settings. On PostgreSQL
- * the page shares the worker's pool, and each job's transaction takes a second. On SQLite the page is
+ * the page shares the worker's pool, and each job's transaction takes 5 s. On SQLite the page is
  * in another process and inserts a row, as each job's transaction does.
  *
  * Usage: `bench/orm/jobs_backlog.ts [CHECKOUT]`. With a folder, it measures the code in that folder.
@@ -13,7 +13,7 @@ import { cluster, unavailable } from "../../orm/postgres/_test_cluster.ts";
 import { denoRun } from "../../orm/testdata/deno_run.ts";
 
 const BACKLOG = 30_000;
-const MEASURE_MS = 6_000;
+const MEASURE_MS = 10_000;
 
 const [checkout = resolve(import.meta.dirname!, "../.."), workerUrl] = Deno.args;
 const load = (file: string) => import(toFileUrl(resolve(checkout, file)).href);
@@ -74,7 +74,7 @@ async function measureSqlite(): Promise<void> {
 async function measurePostgres(): Promise<void> {
   await using db = open(await cluster.createDatabase());
   await fill(db, "lpad(to_hex(n), 32, '0')::uuid");
-  await using _worker = await startWorker(db, "SELECT pg_sleep(1)");
+  await using _worker = await startWorker(db, "SELECT pg_sleep(5)");
   await measure("PostgreSQL", db, "SELECT 1");
 }
 

@@ -360,7 +360,7 @@ export class Worker implements JobWorker {
 
     // SQLite answers at once, so without this a backlog would keep the event loop from turning.
     if (this.#site.isSqlite) await new Promise<void>(immediate);
-    // A slow database is no reason for smaller claims, which would only slow it further.
+    // The time of the statement does not count, since smaller claims would slow the database further.
     this.#lastClaim.timeMs += systemClock.monotonic() - startMs;
     this.#accept(claims);
   }

@@ -2,7 +2,7 @@
 /** Keys, limits, and the calls that steer many jobs. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";
-import { Metrics } from "../../../web/telemetry/metrics.ts";
+import { Metrics } from "../../../web/mod.ts";
 import { JobQueue } from "../../jobs.ts";
 import { jobsTest } from "../_test_jobs.ts";
 import { NUMBER } from "../testdata/number_schema.ts";
