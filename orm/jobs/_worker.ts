@@ -154,7 +154,9 @@ export class Worker implements JobWorker {
     const poll = bindContext(() => {
       this.#polling ??= this.#poll().finally(() => this.#polling = undefined);
     });
-    const probe = bindContext(() => this.#notices.probe().catch((error) => this.#warn(error)));
+    const probe = bindContext(() =>
+      this.#notices.probe().catch((error) => this.#reportListening(error))
+    );
     this.#timers.push(clock.every(pollMs, poll), clock.every(this.#site.leaseMs, probe));
     poll();
   }
@@ -242,10 +244,10 @@ export class Worker implements JobWorker {
       return this.#report(error);
     }
 
-    this.#notices.connect().catch((error) => this.#warn(error));
+    this.#notices.connect().catch((error) => this.#reportListening(error));
   }
 
-  #warn(error: unknown): void {
+  #reportListening(error: unknown): void {
     this.#log(logEntry("warn", "cannot listen for jobs", { error }));
   }
 
