@@ -6,6 +6,7 @@ import {
   addOnUpdate,
   assignments,
   computed,
+  findEdit,
   nextVersion,
   readsColumn,
   savedVersion,
@@ -609,6 +610,10 @@ export abstract class RowChange<Row> extends Change<Row> {
       const { wide, mapper } = layOutTable(info);
       const { rows } = await inner.execute(query!, wide);
       const oldRows = mapper(inner.dialect)(rows) as Record<string, unknown>[];
+      for (const [key, content] of Object.entries(set)) {
+        const edit = findEdit(content);
+        if (edit) state.set[key] = await edit(info, key, oldRows);
+      }
       return await this.next(state, inner).#change(values, undefined, { oldRows });
     });
   }
@@ -621,9 +626,9 @@ export abstract class RowChange<Row> extends Change<Row> {
     this.#refuseAll();
     const executor = bounded(this.#executor, options);
     const [info, operation] = [this.#info, this.#operation];
-    if (old === undefined && operation === "update" && needsOldRows(executor, info)) {
-      return await this.#changeWithOldRows(executor, given);
-    }
+    const readsRows = old === undefined && operation === "update" &&
+      (needsOldRows(executor, info) || Object.values(this.#state.set).some(findEdit));
+    if (readsRows) return await this.#changeWithOldRows(executor, given);
 
     const { dialect } = executor;
     let { set: values, where } = this.#state;

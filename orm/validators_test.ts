@@ -65,7 +65,7 @@ Deno.test("`insertSchema()` refuses a number whose digits a double may have chan
   const rateOf = (text: string) => standard.validate({ layout, rate: JSON.parse(text) });
   for (const text of ["1234567890123.4567", "9007199254740993"]) {
     assertEquals(rateOf(text), {
-      issues: [{ message: "Must be a string to have more than 15 digits", path: ["rate"] }],
+      issues: [{ message: "must be a string to have more than 15 digits", path: ["rate"] }],
     });
   }
   assertEquals(rateOf("0.30000000000000004"), { value: { layout, rate: "0.3000" } });

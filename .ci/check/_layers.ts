@@ -64,7 +64,7 @@ const ORM_LAYERS: Readonly<Record<string, readonly string[]>> = {
     ...["expressions.ts", "current_setting.ts", "dialect.ts", "driver.ts", "_options.ts"],
   ],
   statements: [
-    ...["statements/", "select/", "paging/", "plans/", "ddl/", "execution/"],
+    ...["statements/", "select/", "paging/", "plans/", "ddl/", "execution/", "validation/"],
     ...["query.ts", "change.ts", "insert.ts", "update.ts", "delete.ts", "view.ts", "policy.ts"],
     ...["schema.ts", "relations.ts", "relation_types.ts", "validators.ts"],
     ...["session.ts", "transaction.ts", "database.ts"],

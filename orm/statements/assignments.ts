@@ -236,10 +236,22 @@ export function savedVersion(
   return isPlaceholder && rest.length === 0 ? given : undefined;
 }
 
-/** The key of a function by which a value makes its own expression in a SET. */
-export const TO_ASSIGNMENT: unique symbol = /* @__PURE__ */ Symbol();
+/** The key of the {@linkcode Edit} of a value that changes only some parts of the stored one. */
+export const EDIT: unique symbol = /* @__PURE__ */ Symbol();
 
-type Assignable = { [TO_ASSIGNMENT]?: (column: Column) => Sql } | null;
+/** Returns the value to set, for the rows that an update has read and locked. */
+export type Edit = (
+  info: TableInfo,
+  key: string,
+  rows: readonly Record<string, unknown>[],
+) => Promise<unknown>;
+
+export function findEdit(content: unknown): Edit | undefined {
+  return (content as { [EDIT]?: Edit } | null)?.[EDIT];
+}
+
+/** Names a column that an update sets to itself, since its form has changed nothing. */
+export const KEPT_COLUMN: unique symbol = /* @__PURE__ */ Symbol();
 
 /** The terms of a SET. `adapt` may replace the value of a column. */
 export function assignments(
@@ -252,9 +264,15 @@ export function assignments(
     const content = set[key];
     const column = columnOf(info, key);
     if (content === undefined) continue;
-    const value = (content as Assignable)?.[TO_ASSIGNMENT]?.(column) ?? cell(column, content);
+    if (findEdit(content)) {
+      throw new DatabaseError("bad_query", `Only a plain update() can set some parts of ${key}`);
+    }
+    const value = cell(column, content);
     pieces.push(join([identifier(column.name), adapt?.(column, value) ?? value], " = "));
   }
-  if (pieces.length === 0) throw new DatabaseError("bad_query", "An update sets nothing");
-  return join(pieces);
+  if (pieces.length > 0) return join(pieces);
+
+  const kept = (set as { [KEPT_COLUMN]?: string })[KEPT_COLUMN];
+  if (kept === undefined) throw new DatabaseError("bad_query", "An update sets nothing");
+  return assignments(info, { [kept]: columnOf(info, kept) });
 }

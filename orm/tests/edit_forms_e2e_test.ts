@@ -1,11 +1,14 @@
 // @ts-nocheck: tests need no type annotations
 /** Chromium saves the edit form of a drawn row, which must then differ only in the changed field. */
 import { assertEquals } from "@std/assert";
+import { z } from "npm:zod@4.6.7";
 import { Random } from "../../_internal/random.ts";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { createElement as h } from "../../web/jsx/mod.ts";
 import { App, FormState, serve, validate } from "../../web/mod.ts";
+import { TemplateSet } from "../../web/template/mod.ts";
+import { safeHtml } from "../../web/template/safe_content.ts";
 import * as orm from "../mod.ts";
 
 const { bigint, blob, boolean, date, integer, json, numeric, real, text, time, timestamp } = orm;
@@ -27,6 +30,28 @@ const select = (choices, multiple) => (form, name) =>
   );
 const parts = (form, name) =>
   ["[plan]", "[seats]", "[address][city]"].map((key) => input("text")(form, name + key));
+const rows = (form, name) =>
+  form.rows(name, 1).map((row) => [
+    input("number")(form, `${row}[qty]`),
+    input("text")(form, `${row}[sku]`),
+    checkbox(form, `${row}[_destroy]`),
+  ]);
+const settings = (form, name) => [
+  [1, 2, 3].map((day) => form.checkbox(`${name}[days]`, day)),
+  input("number")(form, `${name}[limit]`),
+  input("datetime-local")(form, `${name}[at]`),
+  input("date")(form, `${name}[since]`),
+  select(["S", "L"])(form, `${name}[size]`),
+  rows(form, `${name}[lines]`),
+];
+
+const templates = new TemplateSet();
+templates.add("day", `<input {{.form.input .name "date"}}>`);
+const templateDay = (form, name) => safeHtml(templates.render("day", { form, name }));
+
+const Lines = z.array(z.object({ sku: z.string(), qty: z.number(), id: z.number().optional() }));
+const Terms = z.object({ seats: z.number().default(14), plan: z.string().optional() });
+const RULES = { contact: z.email(), ruledLines: Lines };
 
 const TEXTS = ["Tea", "", ' <"é&=+%> '];
 const RATES = ["19.00", "7.00", "0.00", "16.00"];
@@ -36,14 +61,26 @@ const OBJECTS = [
   { plan: "a", seats: 5, address: { city: "Ulm", zip: "89073" } },
   { address: null },
 ];
+const LINES = [[{ sku: "a", qty: 1, id: 9 }, { sku: "", qty: 2 }], [{ sku: "a", qty: 1 }], []];
+const SETTINGS = [
+  { days: [2, 1], limit: null, at: "2027-07-01T10:00:00Z", since: "2027-07-01T10:00:00Z" },
+  { days: [1], limit: 5, size: null, lines: [{ sku: null, qty: null }, ...LINES[0]] },
+];
+const INSTANTS = [new Date("2027-07-01T10:00:01.5Z"), new Date("2027-10-31T01:30Z")];
+
+const REMOVE_FIRST = [
+  "c.parentNode.querySelector('[type=checkbox]').checked = true",
+  (old) => old?.slice(1) ?? null,
+];
+const NEW_DAY = ["c.value = '2027-01-01'", () => new Date("2026-12-31T23:00Z")];
 
 /**
  * Each kind of field: its column, its control, the values that it may hold, and an edit. That is a
  * statement on the first visible control `c`, and the value that it leads to.
  */
 const FIELDS = {
-  title: [text, input("text"), TEXTS, "c.value = 'New'", () => "New"],
-  note: [text, textarea, [...TEXTS, "\na\n", "a\r\nb"], "c.value = 'New'", () => "New"],
+  title: [text, input("text"), [...TEXTS, "a\nb"], "c.value = 'New'", () => "New"],
+  note: [text, textarea, [...TEXTS, "\na\n", "a\r\nb\nc"], "c.value = 'New'", () => "New"],
   token: [text, input("hidden"), TEXTS],
   apiKey: [text, input("password"), ["k-123"], "c.value = 'k-4'", () => "k-4"],
   code: [text, select(["7", "007"]), ["7", "007", "07", ""], "c.value = '007'", () => "007"],
@@ -58,10 +95,16 @@ const FIELDS = {
   at: [
     timestamp,
     input("datetime-local"),
-    [new Date("2027-07-01T10:00:01.5Z"), new Date("2027-10-31T01:30Z")],
+    INSTANTS,
     "c.value = '2027-01-01T01:00'",
     () => new Date("2027-01-01T00:00Z"),
   ],
+  due: [timestamp, input("date"), INSTANTS, ...NEW_DAY],
+  sent: [timestamp, templateDay, INSTANTS, ...NEW_DAY],
+  billed: [timestamp, input("month"), INSTANTS, "c.value = '2027-01'", NEW_DAY[1]],
+  period: [date, input("month"), ["2027-02-28"], "c.value = '2027-03'", () => "2027-03-01"],
+  contact: [text, input("email"), ["", " a@b.de"], "c.value = 'c@d.de'", () => "c@d.de"],
+  mail: [text, input("email"), ["a@müller.de"]],
   photo: [blob, input("file"), [Uint8Array.of(1, 2)]],
   tags: [
     () => text().array(),
@@ -73,6 +116,11 @@ const FIELDS = {
   roles: [() => text().array(), select(["a", "b", "c"], true), LISTS],
   extras: [json, jsonArea, [...OBJECTS, [1], "1"], "c.value = '{}'", () => ({})],
   meta: [json, parts, OBJECTS, "c.value = 'b'", (old) => ({ ...old, plan: "b" })],
+  terms: [() => json().validatedBy(Terms), parts, [{}, { seats: 2 }]],
+  lines: [json, rows, LINES, ...REMOVE_FIRST],
+  ruledLines: [json, rows, LINES, ...REMOVE_FIRST],
+  typedLines: [() => json().validatedBy(Lines), rows, LINES, ...REMOVE_FIRST],
+  settings: [json, settings, SETTINGS],
 };
 const DEFAULTS = { isActive: true, groups: ["reader"] };
 
@@ -103,7 +151,7 @@ function createSite(db, { model, values, shown }) {
       names.map((name) => h("p", { id: name }, FIELDS[name][1](form, name))),
     );
   const added = orm.insertSchema(model, { omit: ["id", ...Object.keys(FIELDS)] });
-  const edited = orm.updateSchema(model, { omit: ["id"] });
+  const edited = orm.updateSchema(model, { omit: ["id"], rules: RULES });
 
   return new App()
     .get("/new", (c) => c.html(page(new FormState({ name: "Ada" }), [])))

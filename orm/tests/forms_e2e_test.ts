@@ -164,7 +164,7 @@ Deno.test("a form's buttons are dropped, and its omitted columns refused", async
   const form = orm.insertSchema(products, { omit: ["shop"] });
   const body = "title=Tea&intent=publish&_csrf=x&go.x=1&captcha[a]=1";
   assertEquals(await submit({ form }, body), { title: "Tea" });
-  assertEquals(await submit({ form }, `${body}&shop=red`), ["shop: Cannot be set"]);
+  assertEquals(await submit({ form }, `${body}&shop=red`), ["shop: cannot be set"]);
 });
 
 Deno.test("`omitEmpty` keeps a nullable column's value", async () => {
@@ -183,13 +183,13 @@ Deno.test("a column's rule checks a form, and a route translates the messages", 
     assertEquals(await submit({ form }, "title=+Tea&email="), { title: "Tea", email: null });
     assertEquals(await submit({ form }, "title=+&price=much&sale=1.5&email=a@b.de"), [
       "title: Is empty",
-      "sale: Must be a whole number",
-      "price: Must be a number",
+      "sale: must be a whole number",
+      "price: must be a number",
       "email: Is banned",
     ]);
     assertEquals((await submit({ form }, "title=&slug=a")).length, 1);
 
-    const translate = (message) => ({ "Must be a number": "Keine Zahl" })[message];
+    const translate = (message) => ({ "must be a number": "Keine Zahl" })[message];
     assertEquals(await submit({ form, translate }, "title=x&price=much"), ["price: Keine Zahl"]);
   }
 });
@@ -266,6 +266,95 @@ databaseTest("a form changes only the keys of a JSON column that it has", async 
     assertEquals(row[body.split("[")[0]], expected, body);
   }
   assertEquals((await submit({ form }, "typed[seats]=many")).length, 1);
+});
+
+databaseTest(
+  "a form edits the rows of a JSON list, and keeps what it lacks of them",
+  async (db) => {
+    const orders = table("orders", { lines: json() });
+    await db.createTables(orders);
+    const [mug, pot] = [{ sku: "mug", qty: 1, id: 8 }, { sku: "pot", qty: 2, id: 9 }];
+    const row = (at, sku, qty) => `lines[${at}][sku]=${sku}&lines[${at}][qty]=${qty}`;
+
+    const cases = [
+      [[row(0, "mug", 3), row(1, "pot", 2), row(2, "", "")], [{ ...mug, qty: 3 }, pot]],
+      [[row(0, "mug", 1), "lines[0][_destroy]=true", row(1, "pot", 5)], [{ ...pot, qty: 5 }]],
+      [[row(0, "", ""), row(1, "pot", 2), row(2, "tin", 4)], [pot, { sku: "tin", qty: 4 }]],
+      [[row(0, "pot", 2), row(1, "mug", 1)], [pot, mug]],
+      [[row(1, "pot", 3)], [{ ...pot, qty: 3 }]],
+    ];
+    await db.insert(orders).values({ lines: null }).run();
+    const save = (set) => db.update(orders).set(set).all().returning().first();
+    for (const [fields, lines] of cases) {
+      await save({ lines: [mug, pot] });
+      const body = fields.join("&");
+      assertEquals(await submit({ form: orm.updateSchema(orders) }, body, save), { lines }, body);
+    }
+    assertEquals(
+      await submit({ form: orm.insertSchema(orders) }, `${row(0, "mug", 1)}&${row(1, "", "")}`),
+      { lines: [{ sku: "mug", qty: "1" }] },
+    );
+  },
+);
+
+databaseTest(
+  "a JSON column's validator and rule check the whole value that is stored",
+  async (db) => {
+    const Range = z.object({ min: z.number(), max: z.number(), id: z.string() })
+      .refine(({ min, max }) => min <= max, { message: "is above max", path: ["min"] });
+    const ranges = table("ranges", { typed: json().validatedBy(Range), ruled: json() });
+    await db.createTables(ranges);
+    await db.insert(ranges).values({ typed: null }).run();
+
+    const form = orm.updateSchema(ranges, { rules: { ruled: Range } });
+    const save = (set) => db.update(ranges).set(set).all().returning().first();
+    const stored = { min: 1, max: 5, id: "c" };
+    for (const key of ["typed", "ruled"]) {
+      await save({ [key]: stored });
+      for (const body of [`${key}[min]=9`, `${key}[min]=3&${key}[max]=2`]) {
+        assertEquals(await submit({ form }, body, save), [`${key}[min]: is above max`], body);
+      }
+      assertEquals((await submit({ form }, `${key}[min]=4`, save))[key], { ...stored, min: 4 });
+    }
+  },
+);
+
+databaseTest(
+  "a form's JSON keys are merged into each row, and a hook gets the whole value",
+  async (db) => {
+    const teams = table("teams", { id: integer().primaryKey(), meta: json() });
+    await db.createTables(teams);
+    await db.insert(teams).values([1, 2].map((id) => ({ id, meta: { id } }))).run();
+    const form = orm.updateSchema(teams);
+
+    await submit({ form }, "meta[color]=red", (set) => db.update(teams).set(set).all().run());
+    const seen = [];
+    db.before("update", teams, ({ values }) => void seen.push(values[0].meta));
+    const first = eq(teams.id, 1);
+    await submit({ form }, "meta[size]=L", (set) => db.update(teams).set(set).where(first).run());
+
+    const rows = await db.select().from(teams).orderBy(teams.id).find();
+    const expected = [{ id: 1, color: "red", size: "L" }, { id: 2, color: "red" }];
+    assertEquals(rows.map(({ meta }) => meta), expected);
+    assertEquals(seen, [expected[0]]);
+  },
+);
+
+Deno.test("a form whose only field was left alone saves, and a forged hint stores nothing", () =>
+  withShop("sqlite::memory:", async ({ edit, stored }) => {
+    const before = await stored();
+    const { dirname } = new FormState({ stock: "" }).input("stock");
+    assertEquals([await edit({ stock: "", [dirname]: "ltr" }), await stored()], [[], before]);
+    assertEquals(await edit({ stock: "x", [dirname]: "ltr" }), ["stock must be a whole number"]);
+    assertEquals(await edit("stock="), ["stock is required"]);
+  }));
+
+Deno.test("a form's messages name what the person has to type", async () => {
+  const bills = table("bills", { total: integer().scaled(100), at: timestamp() });
+  assertEquals(await submit({ form: orm.insertSchema(bills) }, "total=19,99&at=soon"), [
+    "total: must be a number",
+    "at: must be a date and a time",
+  ]);
 });
 
 Deno.test("a violated foreign key is a field's message under a tenant's policies", async () => {

@@ -119,7 +119,7 @@ Deno.test("a row schema revives what JSON holds, and describes itself", () => {
   }];
   assertEquals(refused.map(outcome), ["tags", "tags", "tags", "state", "big"]);
   for (const input of [null, [], 1]) {
-    assertEquals(validate(input).issues, [{ message: "Must be an object" }]);
+    assertEquals(validate(input).issues, [{ message: "must be an object" }]);
   }
   const orNull = (type: string) => ({ type: [type, "null"] });
   assertEquals(jsonSchema!.input({ target: "draft-2020-12" }), {

@@ -228,7 +228,7 @@ databaseTest("A key that refers to another table must be given", async (db) => {
 
   for (const model of [a, b, c, d]) {
     assertEquals(orm.insertSchema(model)["~standard"].validate(row), {
-      issues: [{ message: "Is required", path: ["userId"] }],
+      issues: [{ message: "is required", path: ["userId"] }],
     });
   }
   assertEquals(await db.insert(c).values({ userId: 1 }).run(), 1);

@@ -15,7 +15,7 @@ import {
   takesEmptyText,
 } from "../validation/input_shape.ts";
 import { FieldNode, isIndex, REMOVE_ROW } from "./field_names.ts";
-import { restoreItems } from "./stored_hints.ts";
+import { isLeftAlone, restoreItems } from "./stored_hints.ts";
 
 /** The most positions that the lists of one request may skip: each costs an item. */
 const MAX_SKIPPED_ITEMS = 10_000;
@@ -24,6 +24,9 @@ const MAX_SKIPPED_ITEMS = 10_000;
 const MAX_GROUP_DEPTH = 4;
 
 const REQUIRED = /* @__PURE__ */ new Unreadable("is required");
+
+const AMBIGUOUS_BOX = "cannot be unchecked, since its default is true: " +
+  'write the box with form.checkbox(), or name it in the option "checkboxes" of validate()';
 
 /** A field that was not sent. */
 const NOTHING = /* @__PURE__ */ new FieldNode();
@@ -73,6 +76,11 @@ function isBlank(node: FieldNode, row: readonly Input[] = []): boolean {
   return isUntouched(node, row) && hasEmptyInput(node);
 }
 
+/** Whether the user left a control alone that could not hold the stored value. */
+function isKept({ values, children, hints }: FieldNode): boolean {
+  return children === undefined && isLeftAlone(values, hints);
+}
+
 function isRemoved({ children }: FieldNode): boolean {
   return BOOLEANS.get(children?.get(REMOVE_ROW)?.values.at(-1)) === true;
 }
@@ -96,8 +104,9 @@ function memberInputs(objects: readonly ObjectInput[], name: string): readonly I
 
 /** Whether a node was sent as the keys of an object that the schema takes. */
 function hasKeys(inputs: readonly Input[], { children, values }: FieldNode): boolean {
-  return children !== undefined && values.length === 0 && ![...children.keys()].every(isIndex) &&
-    (has(inputs, "object") || has(inputs, "any"));
+  if (children === undefined || values.length > 0) return false;
+  if (has(inputs, "any")) return true;
+  return has(inputs, "object") && !(has(inputs, "array") && [...children.keys()].every(isIndex));
 }
 
 function leaf(value: FieldNode["values"][number]): FieldNode {
@@ -119,6 +128,39 @@ function asSent({ values, children, exact, isShown, hints }: FieldNode): unknown
   const object: Record<string, unknown> = {};
   for (const [key, child] of children) setMember(object, key, asSent(child));
   return object;
+}
+
+/** Whether the fields under a name are numbered from 0, as the rows of a list are. */
+function isNumbered({ children }: FieldNode): boolean {
+  return children?.has("0") === true && [...children.keys()].every(isIndex);
+}
+
+/** Returns the rows of a list in their order, without the removed ones. */
+function listRows({ children }: FieldNode): [key: string, row: FieldNode][] {
+  return [...children!].filter(([, row]) => !isRemoved(row))
+    .sort(([a], [b]) => Number(a) - Number(b));
+}
+
+/** Like {@linkcode asSent}, for a JSON column without a schema: numbered fields make a list. */
+function asJson(node: FieldNode): unknown {
+  if (node.children === undefined || node.exact !== undefined) return asSent(node);
+  if (isNumbered(node)) {
+    const rows = listRows(node).filter(([, row]) => !row.children || !isBlank(row));
+    return rows.map(([, row]) => asJson(row));
+  }
+
+  const members = [...node.children].filter(([key]) => key !== REMOVE_ROW);
+  return Object.fromEntries(members.map(([key, child]) => [key, asJson(child)]));
+}
+
+/** Whether a node was sent as the rows of a list that the schema takes. */
+function hasRows(inputs: readonly Input[], node: FieldNode): boolean {
+  if (node.children === undefined || node.values.length > 0) return false;
+  if (has(inputs, "any")) return isNumbered(node);
+
+  const lists = inputs.filter((input) => input.type === "array");
+  return [...node.children.keys()].every(isIndex) && has(itemInputs(lists, 0), "object") &&
+    lists.every(({ items }) => items.length === 0);
 }
 
 /** Keeps the alternatives of a union whose discriminators were sent. */
@@ -147,6 +189,8 @@ export class Reading {
   readonly emptied: { readonly path: Path; readonly holder: Record<string, unknown> }[] = [];
   /** The JSON columns of an update of which the form has only some keys. */
   readonly patched: string[] = [];
+  /** The columns of an update that are left out, since the user left them alone. */
+  readonly kept: string[] = [];
   /** The files whose content is still to be put in their place. */
   readonly uploads: (() => Promise<void>)[] = [];
   readonly #options: ReadingOptions;
@@ -177,7 +221,14 @@ export class Reading {
       const member = memberInputs(objects, name);
       const absence = isRequired(name) ? "required" : ifOptional;
       const place = [...path, name];
-      if (child.values[0] === "on") this.#checkHandWritten(objects, child, name);
+      if (child.values[0] === "on" && this.#isAmbiguousBox(objects, child, name)) {
+        this.issues.push({ message: AMBIGUOUS_BOX, path: place });
+        return;
+      }
+      if (ifOptional === "unchanged" && isKept(child)) {
+        this.kept.push(name);
+        return;
+      }
 
       const value = this.#value(member.length > 0 ? member : ANY, child, place, absence);
       if (value === undefined) return;
@@ -214,38 +265,62 @@ export class Reading {
     return result;
   }
 
-  /** Refuses a checked box that nobody could uncheck: its absence would mean its default, `true`. */
-  #checkHandWritten(objects: readonly ObjectInput[], node: FieldNode, name: string): void {
+  /** Whether nobody could uncheck a box: its absence would mean its default, `true`. */
+  #isAmbiguousBox(objects: readonly ObjectInput[], node: FieldNode, name: string): boolean {
     const { isForm, checkboxes } = this.#options;
-    if (!isForm || checkboxes !== undefined || node.isShown) return;
-    if (!objects.some((object) => !object.isPartial?.(name) && object.defaultOf(name) === true)) {
-      return;
-    }
-
-    throw new TypeError(
-      `Cannot tell whether an absent "${name}" is unchecked or has its default, true: ` +
-        `write the box with form.checkbox(), or name it in the option "checkboxes" of validate()`,
-    );
+    return isForm && checkboxes === undefined && !node.isShown &&
+      objects.some((object) => !object.isPartial?.(name) && object.defaultOf(name) === true);
   }
 
-  /** Reads some keys of a stored JSON object. A key whose value is `undefined` is to be removed. */
-  #patch(inputs: readonly Input[], node: FieldNode, path: Path): Record<string, unknown> {
+  /** Reads some parts of a stored JSON value, which the ORM merges into it. */
+  #patch(inputs: readonly Input[], node: FieldNode, path: Path, absence: Absence): unknown {
+    if (hasRows(inputs, node)) return this.#patchRows(inputs, node, path);
+    if (hasKeys(inputs, node)) return this.#patchKeys(inputs, node, path);
+    return this.#value(inputs, node, path, absence);
+  }
+
+  /** A key whose value is `undefined` is to be removed. `~presets` names the selects left at theirs. */
+  #patchKeys(inputs: readonly Input[], node: FieldNode, path: Path): Record<string, unknown> {
     const objects = fitting(inputs.filter((input) => input.type === "object"), node);
     const patch: Record<string, unknown> = {};
+    const presets: string[] = [];
     for (const [name, child] of node.children!) {
       const member = has(inputs, "any") ? ANY : memberInputs(objects, name);
-      const isKept = this.#options.omitEmpty || child.hints?.has("secret");
-      if (member.length === 0 || (isKept && isBlank(child))) continue;
+      const isWithheld = (this.#options.omitEmpty || child.hints?.has("secret")) && isBlank(child);
+      if (member.length === 0 || name === REMOVE_ROW || isRemoved(child)) continue;
+      if (isWithheld || isKept(child)) continue;
 
       const absence = objects.some(({ required }) => required().has(name))
         ? "required"
         : "optional";
-      const value = hasKeys(member, child)
-        ? this.#patch(member, child, [...path, name])
-        : this.#value(member, child, [...path, name], absence);
-      setMember(patch, name, value);
+      if (child.values.length === 1 && child.values[0] === child.hints?.get("preset")?.[0]) {
+        presets.push(name);
+      }
+      setMember(patch, name, this.#patch(member, child, [...path, name], absence));
     }
-    return patch;
+    return Object.defineProperty(patch, "~presets", { value: presets });
+  }
+
+  /** Lists each row's number in the member `~rows`. A blank row stays only if it is stored so. */
+  #patchRows(inputs: readonly Input[], node: FieldNode, path: Path): unknown[] {
+    const item = has(inputs, "any") ? ANY : inputsAt(inputs, ["0"]);
+    const keys: string[] = [];
+    const rows: unknown[] = [];
+    const sent = listRows(node).map(([key, row]) => {
+      const index = Number(key);
+      if (isBlank(row, item)) {
+        return {
+          index,
+          blank: new Reading(this.#options).#patch(item, row, path, "optional") ?? "",
+        };
+      }
+
+      rows.push(this.#patch(item, row, [...path, keys.length], "required"));
+      keys.push(key);
+      return { index };
+    });
+    node.itemKeys = keys;
+    return Object.defineProperty(rows, "~rows", { value: sent });
   }
 
   /** Returns `undefined` for a value that is absent. */
@@ -260,17 +335,20 @@ export class Reading {
   #convert(inputs: readonly Input[], node: FieldNode, path: Path, absence: Absence): unknown {
     const { values, children, exact, hints } = node;
     if (exact !== undefined) return exact;
-    if (absence === "unchanged" && has(inputs, "json") && hasKeys(inputs, node)) {
+    if (
+      absence === "unchanged" && has(inputs, "json") &&
+      (hasRows(inputs, node) || hasKeys(inputs, node))
+    ) {
       this.patched.push(String(path[0]));
-      return this.#patch(inputs, node, path);
+      return this.#patch(inputs, node, path, absence);
     }
     if (hints !== undefined) {
       const isEmpty = values.length === 1 && values[0] === "";
       if (hints.has("secret") && isEmpty && absence !== "required") return undefined;
-      if (hints.has("empty") && isEmpty && takesEmptyText(inputs) && !this.#options.omitEmpty) {
-        return "";
+      if (isKept(node)) {
+        if (isEmpty && takesEmptyText(inputs) && !this.#options.omitEmpty) return "";
+        if (values.length === 0 && has(inputs, "null")) return null;
       }
-      if (hints.has("null") && values.length === 0 && has(inputs, "null")) return null;
       if (hints.has("item") && has(inputs, "array")) {
         const list = Object.assign(new FieldNode(), { values: restoreItems(values, hints) });
         return list.values.length === 0 ? [] : this.#list(inputs, list, path, absence);
@@ -286,7 +364,8 @@ export class Reading {
     }
     if (has(inputs, "any")) {
       if (this.#options.omitEmpty && isBlank(node)) return undefined;
-      return has(inputs, "null") && isBlank(node) ? null : asSent(node);
+      if (has(inputs, "null") && isBlank(node)) return null;
+      return has(inputs, "json") ? asJson(node) : asSent(node);
     }
     if (children !== undefined && !values.every(isEmptyInput)) {
       return new Unreadable("is sent both as a value and with keys");
@@ -353,7 +432,7 @@ export class Reading {
     if (typeof value !== "string") return value;
 
     // A browser sends each line break as CRLF, but counts it as one character for `maxlength`.
-    const hasBreaks = this.#options.isForm && value.includes("\r") && !hints?.has("crlf");
+    const hasBreaks = this.#options.isForm && value.includes("\r") && !isLeftAlone(values, hints);
     const text = hasBreaks ? value.replaceAll("\r\n", "\n") : value;
     return readText(inputs, text, this.#options.zone);
   }
@@ -375,7 +454,7 @@ export class Reading {
   #list(inputs: readonly Input[], node: FieldNode, path: Path, absence: Absence): unknown {
     const lists = inputs.filter((input) => input.type === "array");
     const first = itemInputs(lists, 0);
-    const hasRows = has(first, "object") || has(first, "array");
+    const takesRows = has(first, "object") || has(first, "array");
     const isTuple = lists.some(({ items }) => items.length > 0);
 
     // Rails puts an empty `tags[]` before a list's boxes, so that unchecking all clears the list.
@@ -387,18 +466,18 @@ export class Reading {
       return has(inputs, "null") ? null : [];
     }
 
-    const isKept = (row: FieldNode) =>
+    const isListed = (row: FieldNode) =>
       isTuple || !(isRemoved(row) && inputsAt(first, [REMOVE_ROW]).length === 0) &&
         (has(first, "null") || !has(first, "object") || !isBlank(row, first));
     const items = node.children
-      ? this.#numberedItems(node, hasRows, isKept)
+      ? this.#numberedItems(node, takesRows, isListed)
       : node.values.slice(hasPlaceholder ? 1 : 0).map(leaf);
     if (items instanceof Unreadable) return items;
 
     // Spare lists and file inputs at the end can go, since that moves no other item.
-    if (!isTuple && (hasRows || takesFile(first))) {
+    if (!isTuple && (takesRows || takesFile(first))) {
       while (items.length > 0 && isBlank(items.at(-1)!, first)) items.pop();
-      if (items.length === 0) return hasRows || absence === "required" ? [] : undefined;
+      if (items.length === 0) return takesRows || absence === "required" ? [] : undefined;
     }
 
     const holdsEmpty = has(first, "null") || (takesEmptyText(first) && !this.#options.omitEmpty);
@@ -429,15 +508,15 @@ export class Reading {
   /** The numbers of rows only give their order. Those of plain values are their positions. */
   #numberedItems(
     node: FieldNode,
-    hasRows: boolean,
-    isKept: (row: FieldNode) => boolean,
+    takesRows: boolean,
+    isListed: (row: FieldNode) => boolean,
   ): FieldNode[] | Unreadable {
     const children = node.children!;
     let keys = [...children.keys()];
     if (!keys.every(isIndex)) return new Unreadable("must have items with numbers");
     keys.sort((a, b) => Number(a) - Number(b));
 
-    if (hasRows) keys = keys.filter((key) => isKept(children.get(key)!));
+    if (takesRows) keys = keys.filter((key) => isListed(children.get(key)!));
     else {
       const length = Number(keys.at(-1)) + 1;
       this.#skippedItems += length - keys.length;

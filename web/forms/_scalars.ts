@@ -22,7 +22,7 @@ export const BOOLEANS: ReadonlyMap<unknown, boolean> = new Map([
 ]);
 
 /** A valid floating-point number (HTML, section 2.3.4.3). */
-const NUMBER =
+export const NUMBER: RegExp =
   /^(?<sign>-?)(?=\.?\d)(?<whole>\d*)(?:\.(?<part>\d+))?(?:e(?<power>[+-]?\d{1,3}))?$/i;
 
 /** Each unit of an exponent costs a digit. */
@@ -67,12 +67,17 @@ function readClock(text: string, zone: TimeZone | undefined): string | Unreadabl
   return text.padEnd("00:00:00".length, ":00") + formatOffset(zone.offsetAt(systemClock.now()));
 }
 
+/** Completes the value of a `month` input. */
+function withDay(text: string): string {
+  return /^\d{4}-\d\d$/.test(text) ? `${text}-01` : text;
+}
+
 /** Returns the instant of a day or a time without an offset, or `undefined` for another text. */
 export function readLocalTime(
   text: string,
   zone: TimeZone | undefined,
 ): Date | Unreadable | undefined {
-  const localMs = parseLocalTime(text);
+  const localMs = parseLocalTime(withDay(text));
   if (Number.isNaN(localMs)) return undefined;
 
   const isDay = !text.includes(":");
@@ -106,6 +111,8 @@ function readAs(input: Input, text: string, zone: TimeZone | undefined): unknown
       const time = zone === undefined && !text.includes(":") ? text : readLocalTime(text, zone);
       return time instanceof Date ? time.toISOString() : time;
     }
+    case "day":
+      return withDay(text);
     case "time":
       return readClock(text, zone);
     case "literal": {

@@ -4,7 +4,7 @@ import { HttpError } from "../http_error.ts";
 import type { Field } from "../request/body_readers.ts";
 import { inputsAt, type Shape } from "../validation/input_shape.ts";
 import { UnnumberedRows } from "./_unnumbered_rows.ts";
-import { type Hints, isHint, parseHint } from "./stored_hints.ts";
+import { type Hints, isHint, parseHint, separateHints } from "./stored_hints.ts";
 
 /** The hidden field whose values name the controls that send nothing when they are left empty. */
 export const SHOWN_FIELDS = "_fields";
@@ -57,7 +57,7 @@ export class FieldNode {
    * {@linkcode SHOWN_FIELDS} names gets a node in place of that field.
    */
   static of(
-    fields: Iterable<Field>,
+    fields: readonly Field[],
     split: (name: string) => readonly string[],
     addsShown: boolean,
     shape: Shape,
@@ -78,7 +78,7 @@ export class FieldNode {
     };
 
     const hints: Field[] = [];
-    for (const field of fields) {
+    for (const field of separateHints(fields)) {
       if (addsShown && isHint(field[0])) {
         hints.push(field);
         continue;

@@ -39,11 +39,13 @@ interface RowSchema {
     /** All of the table's properties, also the omitted ones. */
     readonly names: readonly string[];
     readonly nullable: readonly string[];
-    readonly json: readonly string[];
+    /** The JSON columns, each with the schema of its value if it has one. */
+    readonly json: ReadonlyMap<string, StandardSchema | undefined>;
+    readonly days: readonly string[];
     /** The defaults of an insert, by column. */
     readonly defaults: ReadonlyMap<string, unknown>;
-    /** Returns the schema for an update that has only some keys of these JSON columns. */
-    withPatches(names: readonly string[]): StandardSchema;
+    /** Returns the schema for an update that has only some parts of some columns, and keeps others. */
+    withEdits(edits: { patched: readonly string[]; kept: readonly string[] }): StandardSchema;
   };
 }
 
@@ -86,15 +88,23 @@ function omitRefused({ emptied }: Reading, issues: readonly SchemaIssue[]): bool
 /** The JSON Schema of a JSON column, or of one with a codec, takes anything and so says too little. */
 function withColumns(input: Input, columns: RowSchema["~columns"]): Input {
   if (input.type !== "object" || columns === undefined) return input;
-  const { nullable, json, defaults } = columns;
+  const { nullable, json, days, defaults } = columns;
 
   const members = new Map(input.members);
   for (const name of nullable) {
     if (has(members.get(name)!(), "any")) members.set(name, () => [...ANY, { type: "null" }]);
   }
-  for (const name of json) {
+  for (const [name, schema] of json) {
+    const described = members.get(name)!();
+    // JSON Schema lacks a column's rule, and a validator that cannot describe itself.
+    const isUnknown = schema !== undefined && has(described, "any");
+    const nulls = described.filter(({ type }) => type === "null");
+    const inputs = isUnknown ? [...findInputs(schema), ...nulls] : described;
+    members.set(name, lazyShape(() => [...inputs, { type: "json" }]));
+  }
+  for (const name of days) {
     const shape = members.get(name)!;
-    members.set(name, lazyShape(() => [...shape(), { type: "json" }]));
+    members.set(name, lazyShape(() => [...shape(), { type: "day" }]));
   }
   return { ...input, members, defaultOf: (name) => defaults.get(name) };
 }
@@ -196,10 +206,11 @@ export class FieldReader {
     const reading = new Reading(options);
     const value = reading.root(this.#shape(), root, this.#columns?.isUpdate ?? false);
     for (const upload of reading.uploads) await upload();
+    const isEdited = reading.patched.length + reading.kept.length > 0;
     return {
       value,
       issues: reading.issues,
-      schema: reading.patched.length > 0 ? this.#columns!.withPatches(reading.patched) : undefined,
+      schema: isEdited ? this.#columns!.withEdits(reading) : undefined,
       omitRefused: (issues) => omitRefused(reading, issues),
       withoutUnsent: (output) => reading.unchanged.reduce(withoutMember, output),
       shape: this.#shape,

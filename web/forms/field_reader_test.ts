@@ -261,11 +261,12 @@ Deno.test("`validate()` keeps the default of a group, unless the form is known t
   assertEquals(await read(schema, "", { checkboxes: ["g[mail]"] }), { g: { mail: false } });
 });
 
-Deno.test("`validate()` fails for a hand-written box that nobody could uncheck", async () => {
+Deno.test("`validate()` refuses a hand-written box that nobody could uncheck", async () => {
   const form = JsonSchema.strict(object({ news: { ...BOOLEAN, default: true } }));
-  const app = new App().post("/", validate({ form }, (c) => c.text("Saved")))
-    .onError((error, c) => c.text(error.message));
-  assertStringIncludes(await (await app.request("/", post("news=on"))).text(), '"checkboxes"');
+  const app = new App().post("/", validate({ form }, (c) => c.text("Saved")));
+  const response = await app.request("/", post("news=on"));
+  assertEquals(response.status, 400);
+  assertStringIncludes((await response.json()).errors[0].message, '"checkboxes"');
   assertEquals(await (await app.request("/", post("news=false&news=on"))).text(), "Saved");
 });
 

@@ -3,12 +3,20 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type TimeZone, UTC } from "../../_internal/time_zone.ts";
 import { SafeContent, safeHtml } from "../template/safe_content.ts";
-import { SELECT_END } from "../template/select_end.ts";
+import { AFTER_INPUT, SELECT_END } from "../template/select_end.ts";
 import { isTimeInput, timeInputText } from "../template/time_inputs.ts";
 import { BOOLEANS } from "./_scalars.ts";
+import { predictSentText } from "./_sent_text.ts";
 import { type FieldNode, isIndex, keysOf, SHOWN_FIELDS } from "./field_names.ts";
 import { formatLocalTime, formatWithOffset, INSTANT, isRepeated, zoneNamed } from "./local_time.ts";
-import { type HintKind, hintName, type Hints } from "./stored_hints.ts";
+import {
+  findShown,
+  type HintKind,
+  hintName,
+  type Hints,
+  nameWithHint,
+  shownAs,
+} from "./stored_hints.ts";
 
 const RULES = { timeZone: "string", errors: "array" } as const;
 
@@ -18,6 +26,9 @@ const RULES = { timeZone: "string", errors: "array" } as const;
  * @internal
  */
 export const AS_SENT: unique symbol = Symbol("as sent");
+
+/** The types of input for which a browser sends the field that `dirname` names. */
+const WITH_DIRNAME = ["text", "hidden", "search", "tel", "url", "email"];
 
 /** The name of a password, or of its confirmation. */
 const PASSWORD = /pass(?:word|wd|phrase)[_-]?(?:confirm\w*|again|repeat\w*|\d)?\]?$/i;
@@ -60,7 +71,7 @@ export interface FieldAttributes {
   readonly name: string;
   /** Present if the field has an error. */
   readonly "aria-invalid"?: "true";
-  /** Makes the browser send a field that says what the text cannot, such as `""` rather than `null`. */
+  /** Makes the browser send a field by which `validate()` knows whether the user left the text alone. */
   readonly dirname?: string;
 }
 
@@ -81,8 +92,11 @@ export interface InputAttributes<Type extends string> extends FieldAttributes {
 }
 
 /** Returns attributes that JSX can spread, and that a template takes for `safeAttribute()`. */
-function toAttributes<Attributes extends object>(attributes: Attributes): Attributes {
-  const text = Object.entries(attributes)
+function toAttributes<Attributes extends object>(
+  attributes: Attributes,
+  inTemplate: object = attributes,
+): Attributes {
+  const text = Object.entries(inTemplate)
     .filter(([, value]) => value !== false)
     .map(([name, value]) => value === true ? name : `${name}="${escape(value)}"`)
     .join(" ");
@@ -295,12 +309,19 @@ export class FormState {
       const value = this.#inputText(name, type);
       const hasSeconds = isTimeInput(type) && /:\d\d:/.test(value);
       const isFine = type === "number" || hasSeconds;
-      return toAttributes({
-        ...common,
-        ...this.#textHint(name),
-        value,
-        ...isFine && { step: "any" as const },
-      });
+      const attributes = { ...common, value, ...isFine && { step: "any" as const } };
+      const sent = predictSentText(type, value);
+      if (WITH_DIRNAME.includes(type)) {
+        return toAttributes({ ...attributes, ...this.#textHint(name, sent) });
+      }
+
+      const kind = this.#findShown(name, this.#isLostIn(type, name, sent), [sent]);
+      if (kind === undefined) return toAttributes(attributes);
+      // A template has only this tag, so there the name carries the hint.
+      return toAttributes(
+        { ...attributes, [AFTER_INPUT]: hiddenInput(hintName(kind, name), "") },
+        { ...attributes, name: nameWithHint(kind, name) },
+      );
     }
     if (choice === undefined) {
       const checked = BOOLEANS.get(textOf(this.#listAt(name).at(-1))) === true;
@@ -471,17 +492,37 @@ export class FormState {
     return root && (root.find(keysOf(name))?.hints ?? new Map());
   }
 
-  /** Returns the attribute that keeps a stored text which a control would send in another way. */
-  #textHint(name: string): { dirname?: string } {
-    const value = this.#at(name);
-    const kinds: [HintKind, boolean][] = [
-      ["secret", this.#isPassword(name) && value !== undefined],
-      ["empty", value === ""],
-      ["crlf", typeof value === "string" && value.includes("\r\n")],
-    ];
+  /** Returns the hint for a control that would lose the stored value, or the one that it came with. */
+  #findShown(name: string, isLost: boolean, texts: readonly string[]): HintKind | undefined {
     const sent = this.#sentHints(name);
-    const found = kinds.find(([kind, applies]) => sent?.has(kind) ?? applies);
-    return found ? { dirname: hintName(found[0], name) } : {};
+    if (sent !== undefined) return findShown(sent);
+    return isLost ? shownAs(texts) : undefined;
+  }
+
+  /** Whether the text that an input without `dirname` sends is read as another value. */
+  #isLostIn(type: string, name: string, sent: string): boolean {
+    const value = this.#singleAt(name);
+    if (value === undefined || this.#isPassword(name)) return false;
+
+    const isInstant = isTimeInput(type) && typeof value !== "string";
+    const instantMs = isInstant ? instantMsOf(value) ?? NaN : NaN;
+    if (Number.isNaN(instantMs)) return sent !== textOf(value);
+    const isMidnight = formatLocalTime(instantMs, this.#zone ?? UTC) === `${sent}T00:00`;
+    return type !== "datetime-local" && !isMidnight;
+  }
+
+  /** Returns the attribute that keeps a stored text which a control would send in another way. */
+  #textHint(name: string, sent?: string): { dirname?: string } {
+    const value = this.#at(name);
+    const isSecret = this.#sentHints(name)?.has("secret") ??
+      (this.#isPassword(name) && value !== undefined);
+    if (isSecret) return { dirname: hintName("secret", name) };
+
+    // An empty input may stand for `null`, and each line break is read as "\n".
+    const text = textOf(value);
+    const isLost = value === "" || text.includes("\r") || (sent ?? text) !== text;
+    const kind = this.#findShown(name, isLost, [sent ?? text]);
+    return kind ? { dirname: hintName(kind, name) } : {};
   }
 
   #storedItems(name: string): string[] {
@@ -494,10 +535,10 @@ export class FormState {
 
   /** Returns the hidden inputs of a control that sends nothing if nothing is chosen. */
   #writeBoxHints(name: string, hasItems: boolean): string {
-    const isNull = this.#sentHints(name)?.has("null") ?? this.#at(name) === null;
+    const shown = this.#findShown(name, this.#at(name) === null, []);
     const items = hasItems ? this.#storedItems(name) : [];
     return hiddenInput(SHOWN_FIELDS, name) +
-      (isNull ? hiddenInput(hintName("null", name), "") : "") +
+      (shown ? hiddenInput(hintName(shown, name), "") : "") +
       items.map((item) => hiddenInput(hintName("item", name), item)).join("");
   }
 

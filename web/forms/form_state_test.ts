@@ -167,7 +167,8 @@ Deno.test("`FormState.select()` keeps an unlisted value, and names a spare row's
 
 Deno.test("a refused form keeps its hints, and its spare row stays one", async () => {
   const spare = "lines[0][qty]=&lines[0][rate]=19&_stored:preset:lines[0][rate]=19";
-  const { form } = await refuse(new URLSearchParams(`pin=x&a=&_stored:empty:a=ltr&b=&${spare}`));
-  assertEquals([form.input("a").dirname, form.input("b").dirname], ["_stored:empty:a", undefined]);
+  const { dirname } = new FormState({ a: "" }).input("a");
+  const { form } = await refuse(new URLSearchParams(`pin=x&a=&${dirname}=ltr&b=&${spare}`));
+  assertEquals([form.input("a").dirname, form.input("b").dirname], [dirname, undefined]);
   assertEquals(form.rows("lines", 1), ["lines[0]"]);
 });

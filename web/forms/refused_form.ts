@@ -40,7 +40,7 @@ export function violationsOf(
   const inRows = (property: string) =>
     Object.entries(form)
       .filter(([, rows]) => Array.isArray(rows) && rows.some((row) => property in Object(row)))
-      .map(([name]) => ({ path: [name], message: translate(`${property} ${message}`, name) }));
+      .map(([name]) => ({ path: [name], message: `${property} ${translate(message, name)}` }));
   const own = properties.filter((property) => Object.hasOwn(form, property));
   return own.length > 0
     ? own.map((property) => ({ path: [property], message: translate(message, property) }))

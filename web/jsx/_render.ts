@@ -11,7 +11,7 @@ import {
   toText,
 } from "../template/escaping.ts";
 import { SafeContent } from "../template/safe_content.ts";
-import { SELECT_END, type SelectProps } from "../template/select_end.ts";
+import { AFTER_INPUT, type ControlProps, SELECT_END } from "../template/select_end.ts";
 import type { Attribute, TagNode, TemplateNode } from "./_parse_template.ts";
 import { attributesOf, planOf } from "./_plan.ts";
 import { contextIn, rawText } from "./_raw_text.ts";
@@ -150,7 +150,8 @@ class Writer {
     const tag = Tag.named(type);
     const startTag = tag.open(props);
     this.#html += startTag;
-    const endSelect = type === "select" && (props as SelectProps)[SELECT_END];
+    if (type === "input") this.#html += (props as ControlProps)[AFTER_INPUT] ?? "";
+    const endSelect = type === "select" && (props as ControlProps)[SELECT_END];
     if (endSelect) {
       const options = render(props["children"], depth);
       const finish = (html: string) => html + endSelect(Boolean(props["multiple"]));

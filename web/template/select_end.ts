@@ -4,7 +4,11 @@
  */
 export const SELECT_END: unique symbol = Symbol("end of a select");
 
-/** The attributes of a `<select>` that may have {@linkcode SELECT_END}. */
-export interface SelectProps {
+/** The key under which `form.input()` gives an `<input>` in JSX the HTML that follows it. */
+export const AFTER_INPUT: unique symbol = Symbol("after an input");
+
+/** The attributes of a control that may have these keys. */
+export interface ControlProps {
+  readonly [AFTER_INPUT]?: string;
   readonly [SELECT_END]?: (isMultiple: boolean) => string;
 }

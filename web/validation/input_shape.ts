@@ -17,6 +17,8 @@ export type ScalarType =
   | "instant"
   | "time"
   | "base64"
+  // A day, for which a month stands for its first one.
+  | "day"
   // The text of a whole value, which the other inputs describe.
   | "json";
 

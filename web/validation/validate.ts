@@ -315,12 +315,13 @@ function hasLongDigits([, value]: Field): boolean {
 /** Adds the fields that could not be read. The schema's issues for those would only mislead. */
 function withUnread(
   result: SchemaResult<unknown>,
-  { issues, withoutUnsent }: ReadFields,
+  { value, issues, withoutUnsent }: ReadFields,
 ): SchemaResult<unknown> {
-  if (issues.length === 0) return result.issues ? result : { value: withoutUnsent(result.value) };
+  if (issues.length === 0 && !result.issues) return { value: withoutUnsent(result.value) };
 
-  const paths = new Set(issues.map(({ path }) => describePath(path)));
-  const others = [...result.issues ?? []].filter(({ path }) => !paths.has(describePath(path)));
+  const unread = new Set(issues.map(({ path }) => describePath(path)));
+  if (issues.length > 0 && Object.keys(value).length === 0) unread.add("");
+  const others = [...result.issues ?? []].filter(({ path }) => !unread.has(describePath(path)));
   return { issues: [...issues, ...others] };
 }
 
@@ -470,6 +471,12 @@ export function validate(
     throw new TypeError('Cannot use validate(): "onInvalid" needs "form" or "query"');
   }
 
+  const toIssue = (c: Context, part: Part, original: SchemaIssue): ValidationIssue => {
+    const path = describePath(original.path);
+    const message = translate?.(original.message, path, c) ?? original.message;
+    return Object.defineProperty({ in: part, path, message }, "original", { value: original });
+  };
+
   const run = async (c: Context, zoneName?: string, onForm?: (form: SentForm) => void) => {
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
@@ -512,20 +519,21 @@ export function validate(
       }
       if (result.issues.length === 0) issues.push({ in: part, path: "", message: "invalid" });
       const maxIssues = onInvalid && part === shownPart ? MAX_SHOWN_ISSUES : MAX_ISSUES;
-      for (const original of [...result.issues].slice(0, maxIssues)) {
-        const path = describePath(original.path);
-        const issue = {
-          in: part,
-          path,
-          message: translate?.(original.message, path, c) ?? original.message,
-        };
-        issues.push(Object.defineProperty(issue, "original", { value: original }));
+      for (const issue of [...result.issues].slice(0, maxIssues)) {
+        issues.push(toIssue(c, part, issue));
       }
     }
     if (issues.length > 0) throw new ValidationError(issues);
 
-    if (declared === undefined) return await handler(c, valid as never);
-    return await declared.run(c, () => handler(c, valid as never));
+    try {
+      if (declared === undefined) return await handler(c, valid as never);
+      return await declared.run(c, () => handler(c, valid as never));
+    } catch (error) {
+      // The ORM checks a JSON column once its update has merged the fields into the stored value.
+      const late = (error as { "~issues"?: SchemaIssue[] } | null)?.["~issues"];
+      if (late === undefined) throw error;
+      throw new ValidationError(late.map((issue) => toIssue(c, shownPart, issue)));
+    }
   };
 
   const runForm = async (c: Context) => {
