@@ -314,6 +314,10 @@ databaseTest(
       for (const body of [`${key}[min]=9`, `${key}[min]=3&${key}[max]=2`]) {
         assertEquals(await submit({ form }, body, save), [`${key}[min]: is above max`], body);
       }
+      // The handler may store a copy of a whole value, so it must not get an invalid one.
+      const whole = `${key}[min]=3&${key}[max]=2&${key}[id]=c`;
+      assertEquals(await submit({ form }, whole), [`${key}[min]: is above max`]);
+      assertEquals((await submit({ form }, `${key}[min]=3&${key}[max]=&${key}[id]=c`)).length, 1);
       assertEquals((await submit({ form }, `${key}[min]=4`, save))[key], { ...stored, min: 4 });
     }
   },
@@ -329,7 +333,7 @@ databaseTest(
 
     await submit({ form }, "meta[color]=red", (set) => db.update(teams).set(set).all().run());
     const seen = [];
-    db.before("update", teams, ({ values }) => void seen.push(values[0].meta));
+    db.hook("before", "update", teams, ({ values }) => void seen.push(values[0].meta));
     const first = eq(teams.id, 1);
     await submit({ form }, "meta[size]=L", (set) => db.update(teams).set(set).where(first).run());
 

@@ -17,10 +17,21 @@ function hasParts(value: unknown): value is object {
   return isPlainObject(value) || Array.isArray(value);
 }
 
-/** Whether a path leads to a value that the user has filled in. Other issues depend on what is stored. */
+/** Whether a path leads to a value that the user has filled in. */
 function isFilled(patch: unknown, path: readonly string[]): boolean {
   const part = path.reduce(readPart, patch);
   return !hasParts(part) && (part ?? "") !== "";
+}
+
+/** Whether a path leads to a key that a patch leaves as it is. */
+function isLacking(patch: unknown, [key, ...rest]: readonly string[]): boolean {
+  if (key === undefined || !hasParts(patch)) return false;
+  return !Object.hasOwn(patch, key) || isLacking(readPart(patch, key), rest);
+}
+
+function isBlank(patch: unknown): boolean {
+  if (hasParts(patch)) return Object.values(patch).every(isBlank);
+  return (patch ?? "") === "" || patch === false;
 }
 
 /** Returns the parts of a validator's output that a patch has: a default must replace no stored value. */
@@ -128,7 +139,11 @@ export function validatePatch(
   content: unknown,
 ): SchemaResult<unknown> | Promise<SchemaResult<unknown>> {
   const finish = (result: SchemaResult<unknown>): SchemaResult<unknown> => {
-    const issues = listIssues(result).filter(({ path }) => isFilled(content, path!));
+    // The stored value may have the keys that are missing, or be as blank as the form.
+    const all = listIssues(result);
+    const needsStored = all.some(({ path }) => isLacking(content, path!)) ||
+      (isPlainObject(content) && isBlank(content));
+    const issues = needsStored ? all.filter(({ path }) => isFilled(content, path!)) : all;
     if (issues.length > 0) return { issues };
 
     const checked = result.issues ? undefined : result.value;
