@@ -7,8 +7,7 @@ import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { createElement as h } from "../../web/jsx/mod.ts";
 import { App, FormState, serve, validate } from "../../web/mod.ts";
-import { TemplateSet } from "../../web/template/mod.ts";
-import { safeHtml } from "../../web/template/safe_content.ts";
+import { safeHtml, TemplateSet } from "../../web/template/mod.ts";
 import * as orm from "../mod.ts";
 
 const { bigint, blob, boolean, date, integer, json, numeric, real, text, time, timestamp } = orm;
