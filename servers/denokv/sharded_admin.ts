@@ -68,8 +68,8 @@ export class ShardedAdmin {
 
   /**
    * Adds a placement rule, or replaces the one with the same prefix. A rule that the present stores
-   * cannot meet waits for more of them, and its keys can stay on stores that it forbids until then.
-   * The scheduler logs a warning, and {@linkcode ShardedAdmin.status} lists each range's `violations`.
+   * cannot meet is refused. While replicas move, {@linkcode ShardedAdmin.status} lists each range's
+   * `violations`.
    */
   setRule(rule: PlacementRule): Promise<void> {
     return this.#cluster.setRule(rule);

@@ -402,7 +402,7 @@ export class Scheduler {
     }
   }
 
-  /** A label that no store has is more likely a typing error than a plan. */
+  /** Refuses a rule that the stores cannot meet, since its keys would stay where it forbids them. */
   #checkRule(rule: Rule): void {
     const { regions = [], leaderRegion, leaderZone } = rule;
     const places = this.#staying().map(({ place }) => place);
@@ -415,9 +415,9 @@ export class Scheduler {
     }
 
     const shortage = shortageOf(rule, places);
-    if (shortage === undefined) return;
-    const details = { prefix: rule.prefix };
-    this.#options.log?.(logEntry("warn", `A rule waits for more stores: ${shortage}`, details));
+    if (shortage !== undefined) {
+      throw invalid(`Cannot set the rule: ${shortage}. Add a store first`);
+    }
   }
 
   async #heartbeat(beat: Heartbeat): Promise<HeartbeatReply> {

@@ -260,7 +260,7 @@ Deno.test("a hold keeps the safe point back until it expires", () =>
     assertEquals(await admin.holdSafePoint("backup", held, 5_000), false);
   }));
 
-Deno.test("a rule that cannot be met is marked in the status", () =>
+Deno.test("a rule is marked in the status until it is met, and refused if it cannot be", () =>
   inWorld([["eu-west", "a"], ["eu-north", "b"], ["us-east", "c"]], {}, async (world) => {
     const regions = ["eu-west", "eu-north"];
     const set = (rule) => world.admin.setRule({ prefix: bytes("eu/"), ...rule });
@@ -269,27 +269,25 @@ Deno.test("a rule that cannot be met is marked in the status", () =>
 
     await world.sleep(10_000);
     await set({ replicas: 2, regions });
-    assertEquals(await marks(), ["store 3 may not hold it", "3 of 2 replicas"]);
+    assertMatch(
+      statusText(await world.admin.status()),
+      /BREAKS ITS RULE[^]*store 3 may not hold it, 3 of 2 replicas/,
+    );
     await world.sleep(10_000);
     assertEquals(await marks(), []);
 
-    await set({ replicas: 3, regions });
-    await world.sleep(10_000);
-    assertEquals(await marks(), ["2 of 3 replicas"]);
-
-    await set({ replicas: 5 });
-    await world.sleep(10_000);
-    assertEquals(await marks(), ["3 of 5 replicas"]);
-    assertMatch(statusText(await world.admin.status()), /BREAKS ITS RULE[^]*"eu\/".*3 of 5/);
+    await assertRejects(() => set({ replicas: 3, regions }), Error, "in eu-west or eu-north");
+    await assertRejects(() => set({ replicas: 5 }), Error, "5 replicas need 5 stores");
+    assertEquals((await world.admin.status()).rules.at(-1).replicas, 2);
   }));
 
-Deno.test("`shortageOf()` says what a rule waits for", () => {
+Deno.test("`shortageOf()` says what a rule lacks", () => {
   const stores = [{ region: "eu", zone: "a" }, { region: "us", zone: "b" }];
 
   assertEquals(shortageOf({ replicas: 1, regions: ["eu"] }, stores), undefined);
   assertEquals(
     shortageOf({ replicas: 2, regions: ["eu"] }, stores),
-    "2 replicas need 2 stores in eu, and the cluster has 1. Until then, its keys can stay on other stores",
+    "2 replicas need 2 stores in eu, and the cluster has 1",
   );
   assertEquals(
     shortageOf({ replicas: 1, regions: ["eu"], leaderZone: "b" }, stores),

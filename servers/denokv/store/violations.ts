@@ -24,11 +24,7 @@ export function shortageOf(rule: Demands, stores: readonly Place[]): string | un
   }
 
   const where = regions === undefined ? "" : ` in ${regions.join(" or ")}`;
-  const shortage =
-    `${replicas} replicas need ${replicas} stores${where}, and the cluster has ${holders.length}`;
-  // A replica leaves a forbidden store only when another store takes it.
-  const hasForbidden = holders.length < stores.length;
-  return hasForbidden ? `${shortage}. Until then, its keys can stay on other stores` : shortage;
+  return `${replicas} replicas need ${replicas} stores${where}, and the cluster has ${holders.length}`;
 }
 
 /** A region has several rules until it has been split at their prefixes. */
