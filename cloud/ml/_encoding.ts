@@ -80,12 +80,19 @@ export function areNumbers(cells: readonly string[]): boolean {
   return areMostly(cells, isNumber);
 }
 
-/** Returns the most frequent word, such as `unknown`, of a column that has mostly numbers. */
-export function placeholderOf(cells: readonly string[]): string | undefined {
-  const numbers = cells.filter(isNumber);
-  const words = cells.filter((cell) => cell !== "" && !isNumber(cell));
-  const isMeasure = new Set(numbers).size > MANY_NUMBERS && numbers.length >= words.length;
-  return isMeasure ? countKeys(words)[0]?.[0] : undefined;
+/** Refuses a column of numbers with a word such as `unknown`, which as categories would teach nothing. */
+function refusePlaceholder(table: Table, name: string, cells: readonly string[]): void {
+  const numbers = new Set(cells.filter(isNumber));
+  const others = countKeys(cells.filter((cell) => !numbers.has(cell)));
+  const word = others[0]?.[0];
+  // Codes such as `A/5 21171` stand for no missing number.
+  if (word === undefined || /\d/.test(word)) return;
+  if (numbers.size <= Math.max(MANY_NUMBERS, others.length)) return;
+
+  const reason = `${describeValue(word)} in column "${name}" is not a number. If it means a ` +
+    `missing cell, pass --missing ${JSON.stringify(word)} or the option "missing". If the ` +
+    `numbers are codes, pass --category ${JSON.stringify(name)} or the option "categories"`;
+  throw tableError(table.name, reason, { line: table.lines[cells.indexOf(word)]!, column: name });
 }
 
 /** `18.00.00` is a time only in a column that cannot be dates or versions. */
@@ -138,6 +145,8 @@ export function describeColumn(
     const column = { name, ...measure, ...ofMeasures };
     return column.kind === "number" ? withDecimal(table, column) : column;
   }
+  if (!isCategory) refusePlaceholder(table, name, table.cells(name, ofMeasures));
+
   const isText = !isCategory && areTexts(filled);
   const terms = repeated(filled.flatMap((cell) => termsOf(cell, isText)), MAX_TERMS);
   if (terms.length === 0) return { name, kind: "ignored", reason: "no value occurs twice" };

@@ -60,3 +60,27 @@ ifAllowed.test("`ml` warns of a row of units below the header", async () => {
   assertStringIncludes(await run(["-,flag"], "train", "--target", "heavy", "--output"), "of units");
   assertStringIncludes(await run(["kg,"], "predict", "--model"), 'line 2: "kg"');
 });
+
+ifAllowed.test("`ml train` refuses numbers among cells of `not stated`, and names the flag", async () => {
+  using folder = temporaryFolder();
+  const table = `${folder.path}/table.csv`;
+  const train = async (...flags) => {
+    const lines = [];
+    const print = (line) => lines.push(line);
+    const args = ["train", table, "--target", "y", "--output", `${folder.path}/model`, ...flags];
+    return `${await main(args, { print, error: print })} ${lines.join("\n")}`;
+  };
+
+  for (const statedOfTen of [7, 3]) {
+    const rows = Array.from(
+      { length: 100 },
+      (_, row) => [row % 10 < statedOfTen ? row : "not stated", row],
+    );
+    Deno.writeTextFileSync(table, ["income,y", ...rows].join("\n"));
+    const refusal = await train();
+    assertStringIncludes(refusal, `line ${statedOfTen + 2}: "not stated" in column "income"`);
+    assertMatch(refusal, /^1 .*--missing "not stated"/);
+    assertMatch(await train("--missing", "not stated"), /^0 [^]*Numbers: income/);
+    assertMatch(await train("--category", "income"), /^0 [^]*Categories: income/);
+  }
+});

@@ -9,7 +9,6 @@ import {
   describeColumn,
   encodeRows,
   isColumn,
-  placeholderOf,
   type TableColumn,
   widthOf,
 } from "./_encoding.ts";
@@ -177,18 +176,7 @@ async function learnTerms(
   return { columns, rows };
 }
 
-function* warningsOf(
-  table: Table,
-  { columns }: TableModel,
-  spelling: Spelling,
-  quality: readonly Measure[],
-): Generator<string> {
-  for (const { name } of columns.filter(({ kind }) => kind === "category")) {
-    const word = placeholderOf(table.cells(name, spelling));
-    if (word === undefined) continue;
-    yield `The numbers in "${name}" are read as categories, since it also has "${word}". ` +
-      'If that means a missing number, name it with --missing or the option "missing".';
-  }
+function* warningsOf(quality: readonly Measure[]): Generator<string> {
   const loss = quality.find(({ name }) => name === "log loss" || name === "RMSE")!;
   if (loss.model >= BARELY_BETTER * loss.baseline) {
     yield "The model is no better than a constant guess.";
@@ -272,7 +260,7 @@ export class TableModel {
     };
     const model = new TableModel(trees, target, columns, classes);
     const quality = measure(trees, training!, test!);
-    const warnings = [...warningsOf(table, model, spelling, quality)];
+    const warnings = [...warningsOf(quality)];
     return { model, report: { rows: counts, quality, history: trees.history, warnings } };
   }
 

@@ -152,11 +152,9 @@ Deno.test("times, months, units, versions and placeholders are told apart", asyn
     size: i % 4 ? i : "Unknown",
     y: i,
   }));
-  const { model, report } = await learn(rows, { rounds: 10 });
+  const { model } = await learn(rows, { rounds: 10, categories: ["size"] });
   const kinds = model.columns.map(({ kind, unit }) => unit ?? kind);
   assertEquals(kinds, ["time", "time", "date", "km", "category", "category"]);
-  assertEquals(report.warnings.length, 1);
-  assert(/"size".*"Unknown".*--missing/.test(report.warnings[0]));
   assertEquals(["12:30 am", "12:30 PM", "1:00:36", "18.30.00"].map(readTime), [
     0.5,
     12.5,
