@@ -1,6 +1,7 @@
 // CSV files as tables: the delimiter and the header are found, and columns are matched by name.
+import { SqlError } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
-import { ColumnGuess } from "./column_guess.ts";
+import { ColumnGuess, inferReading } from "./column_guess.ts";
 import { findName, GUESSED_LENGTH, holds, misfit, requireName, sampleOf } from "./columns.ts";
 import { CsvReader, type CsvRecord } from "./csv_records.ts";
 import { badFile, linesOf } from "./lines.ts";
@@ -99,6 +100,10 @@ class CsvFile {
     }
   }
 
+  *column(index: number): Generator<string> {
+    for (const { cells } of this.records()) yield cells[index] ?? "";
+  }
+
   #all(): Generator<CsvRecord> {
     const { filename = "", delimiter = "", quote = '"', escape = quote } = this.options;
     const dialect = { filename, delimiter, quote, escape, null: this.options.null ?? "" };
@@ -149,9 +154,11 @@ export const csv: FileFormat = {
     }
 
     return names.flatMap((name, i) => {
-      const type = guesses[i]!.type();
+      const plain = guesses[i]!;
+      const guess = plain.isUnread && inferReading(file.column(i), options) || plain;
+      const type = guess.type();
       const isUnused = header && !isFilled(header.cells[i]!) && type === undefined;
-      const option = guesses[i]!.missingOption();
+      const option = guess.missingOption();
       if (option) {
         request.backend.notice("NOTICE", "00000", `taking column "${name}" as text`, {
           hint: `Add the option ${option} to read it as ${
@@ -183,15 +190,28 @@ export const csv: FileFormat = {
       return nullable[i] && cell === nullText ? null : cell;
     };
     const settled = { ...request, options: file.options };
+    const parse = (reading: Request, i: number, cell: string | null) => {
+      const guessed = request.guessed[i] ?? "text";
+      if (guessed !== "text" && cell && !holds(guessed, typeOfWritten(cell, reading.options))) {
+        throw misfit(cell, guessed);
+      }
+      return parseWritten(reading, fields[i]!, cell);
+    };
+    // A column is searched for its reading only once a cell needs one, since that reads the file again.
+    const inferred: Request[] = [];
     return {
       records: file.records(),
       value(record, i) {
         const cell = forced(text(record, indexes[i]!), i);
-        const guessed = request.guessed[i] ?? "text";
-        if (guessed !== "text" && cell && !holds(guessed, typeOfWritten(cell, file.options))) {
-          throw misfit(cell, guessed);
+        try {
+          return parse(inferred[i] ?? settled, i, cell);
+        } catch (error) {
+          if (!(error instanceof SqlError) || inferred[i]) throw error;
+          const guess = inferReading(file.column(indexes[i]!), file.options);
+          if (guess === undefined) throw error;
+          inferred[i] = { ...request, options: guess.options };
+          return parse(inferred[i], i, cell);
         }
-        return parseWritten(settled, fields[i]!, cell);
       },
       locate: ({ line }) => `line ${line}`,
     };

@@ -135,7 +135,7 @@ ifAllowed.test("a CSV column that is text for lack of an option gets a notice", 
   await using files = await engineWithFiles();
   await Deno.writeTextFile(
     `${files.folder}/a.csv`,
-    'price,day,iso,name\n"1,200.25",15.03.2024,2024/03/15,a\n9.50,1.4.2024,2024/04/01,b',
+    'price,day,iso,name\n"1,200",05.03.2024,2024/03/15,a\n9,1.4.2024,2024/04/01,b',
   );
   const notices: unknown[] = [];
   await using session = files.db.session({
@@ -149,6 +149,25 @@ ifAllowed.test("a CSV column that is text for lack of an option gets a notice", 
     ['taking column "price" as text', "Add the option decimal to read it as numbers."],
     ['taking column "day" as text', "Add the option dateorder to read it as dates."],
   ]);
+});
+
+ifAllowed.test("a CSV column has numbers or dates if only one reading fits all its cells", async () => {
+  await using files = await engineWithFiles();
+  const cases = [
+    { cells: ["99.99", "1,200", "1,200.75"], values: ["99.99", "1200", "1200.75"] },
+    { cells: ["1,200", "12,5"], values: ["1.200", "12.5"] },
+    { cells: ["01/12/2023", "14/03/2024"], values: ["2023-12-01", "2024-03-14"] },
+    { cells: ["01/12/2023", "03/14/2024"], values: ["2023-01-12", "2024-03-14"] },
+    { cells: ["14/03/2024", "03/14/2024"] },
+    { cells: ["1.500", "12,5"] },
+    { cells: ["1.13.20", "2.14.21"] },
+    { cells: ["192.168.100.200"] },
+  ];
+  for (const { cells, values = cells } of cases) {
+    const text = `id,x\n${cells.map((cell) => `1,"${cell}"\n`).join("")}`;
+    const db = await files.load("a.csv", text, "", "");
+    assertEquals(await valuesOf(db, "select x::text from t"), values);
+  }
 });
 
 /** More records than a sample of a file's start would have. */

@@ -85,7 +85,21 @@ export function typeOfWritten(text: string, options: Request["options"]): string
   return isMoment && !isInCalendar(text) ? "text" : type;
 }
 
-const READINGS = [["decimal", "."], ["decimal", ","], ["dateorder", "dmy"]] as const;
+/** The values of the options that say how numbers and dates are written. */
+export const READINGS = [
+  ["decimal", "."],
+  ["decimal", ","],
+  ["dateorder", "dmy"],
+  ["dateorder", "mdy"],
+] as const;
+
+/** Whether a text may be read with an option that the user did not give, but that its column suggests. */
+export function allowsInference(text: string, { decimal, delimiter }: Request["options"]): boolean {
+  // With a short year, it may be a version, or have the year first.
+  if (GROUPED_DIGITS.test(text) || SHORT_DATE.exec(text)?.[3]!.length === 2) return false;
+  // A scan reads 1.500 as a plain number, and asks its column nothing.
+  return decimal !== "," || delimiter === ";" || !/^[^.,]*\.[^.,]*$/.test(text);
+}
 
 /** The missing option, if any, with which all these texts would be numbers or dates. */
 export function missingOption(texts: string[], options: Request["options"]): string | undefined {
