@@ -110,6 +110,8 @@ main > .page-head { max-width: none; margin: 0 -14px; }
 .code { font-family: var(--mono); font-size: 12.5px; }
 .banner { display: flex; align-items: center; gap: 10px; padding: 10px 14px; border-radius: var(--radius); background: var(--warn-soft); color: var(--warn); font-weight: 500; overflow-wrap: anywhere; }
 .banner::before { content: "!"; display: grid; place-items: center; flex: none; width: 19px; height: 19px; border-radius: 50%; background: var(--warn); color: var(--panel); font-size: 12.5px; font-weight: 700; }
+/* A page's own report that its service is down would repeat the banner with the Start button. */
+main:has(#stopped) .banner:not(#stopped, #banner) { display: none; }
 .banner.done { background: var(--ok-soft); color: var(--ok); }
 .banner.done::before { content: "✓"; background: var(--ok); }
 

@@ -216,6 +216,9 @@ ifAllowed.test("forms act once, and on what their pages show (needs Chromium)", 
       await stack.control(serviceOf("postgres").name, "stop");
       await user.sees("#session", /Session ended/);
       await reloads();
+      const banners =
+        `[...document.querySelectorAll(".banner")].filter((node) => node.checkVisibility())`;
+      assertEquals(await page.evaluate(`${banners}.map(({ id }) => id)`), ["stopped"]);
       await sendsOnce("#stopped button", {}, "#tables", /notes/);
     },
   );

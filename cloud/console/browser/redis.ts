@@ -93,6 +93,17 @@ function startKeys(field: HTMLInputElement): void {
     if (tree !== undefined && tree.total <= MAX_REFRESHED_KEYS) tree.reveal(hex);
   }
 
+  /** Puts unsaved text back after another form of the key was sent, with the mark of the value that it edits. */
+  function keepDraft(draft: HTMLTextAreaElement): void {
+    const fresh = details.querySelector<HTMLTextAreaElement>("textarea#value");
+    if (fresh === null || draft.value === draft.defaultValue) return;
+    const seenOf = ({ form }: HTMLTextAreaElement) =>
+      form!.querySelector<HTMLInputElement>("[name=seen]")!;
+    fresh.value = draft.value;
+    seenOf(fresh).value = seenOf(draft).value;
+    isEdited = true;
+  }
+
   /** On a phone, the details are below the tree. */
   function scrollToDetails(): void {
     details.scrollTop = 0;
@@ -134,13 +145,16 @@ function startKeys(field: HTMLInputElement): void {
     }
 
     const action = body.get("action");
+    const draft = details.querySelector<HTMLTextAreaElement>("textarea#value");
     await sendOnce(form, () => showDetails(form.getAttribute("action")!, { method: "POST", body }));
     if (isEdited || action === "rename") scrollToDetails();
-    if (action === "delete" && !isEdited) {
+    const isGone = details.querySelector("[data-address]") === null;
+    if (isGone && !isEdited && body.has("back")) {
       history.replaceState(null, "", body.get("back"));
       tree.refresh();
     } else if (action === "create" || action === "rename") followKey();
     else refreshIfCheap();
+    if (draft !== null && draft.form !== form) keepDraft(draft);
   };
 }
 

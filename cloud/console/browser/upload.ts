@@ -4,6 +4,18 @@ import { sendOnce } from "./forms.ts";
 
 const NAME_IS_TAKEN = 412;
 
+/** Adds the charset to the type of a text in UTF-8, which a browser would else open as Windows-1252. */
+async function withCharset(file: File): Promise<File> {
+  if (!file.type.startsWith("text/")) return file;
+  try {
+    const text = file.stream().pipeThrough(new TextDecoderStream("utf-8", { fatal: true }));
+    await text.pipeTo(new WritableStream());
+  } catch {
+    return file;
+  }
+  return new File([file], file.name, { type: `${file.type}; charset=utf-8` });
+}
+
 async function upload(url: string, file: File, mayReplace = false): Promise<void> {
   const body = new FormData();
   body.set("name", file.name);
@@ -23,7 +35,7 @@ for (const field of findAll<HTMLInputElement>(document, "#upload")) {
   form.onsubmit = (event) => {
     event.preventDefault();
     sendOnce(form, async () => {
-      for (const file of field.files!) await upload(form.action, file);
+      for (const file of field.files!) await upload(form.action, await withCharset(file));
       form.reset();
       location.reload();
     }).catch((error) => {

@@ -45,7 +45,7 @@ const LIST =
 const MESSAGE = `<section class="panel stack message">
 <div class="panel-head"><h2>{{.subject}}</h2><form class="row" method="post" action="{{$.base}}/delete">
 <input type="hidden" name="id" value="{{.id}}"><a class="button" href="{{$.base}}/source/{{.id}}" download="message.eml">Download</a>
-<button class="button danger">Delete</button></form></div>
+<button class="button danger" data-confirm="Delete this message?">Delete</button></form></div>
 <dl>{{range .fields}}<dt>{{.name}}</dt><dd>{{.value}}</dd>{{end}}
 <dt>Received</dt><dd><time>{{.time}}</time></dd>
 {{- if .files}}<dt>Files</dt><dd>{{range .files}}<p><a href="{{.url}}">{{.name}}</a> <span class="muted small">{{.size}}</span></p>{{end}}</dd>{{end}}</dl>

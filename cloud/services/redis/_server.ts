@@ -1,4 +1,5 @@
 import { open } from "node:fs/promises";
+import { Buffer } from "node:buffer";
 import { join } from "@std/path";
 import { activityOf } from "../../../servers/common/activity.ts";
 import { sleep } from "../../../_internal/time.ts";
@@ -116,6 +117,12 @@ export class OpenRedisServer implements Server<RedisData> {
   async afterRestart(): Promise<void> {
     await runCommands(this.#server, [["script", "flush"]]);
     if (this.#isVolatile) await this.restore({ contents: this.#saved, saved: this.#saved });
+  }
+
+  /** Returns the password of `requirepass` as it is now, if there is one. A client may have changed it. */
+  currentPassword(): string | undefined {
+    const bytes = ENGINES.get(this.#server)!.config.text("requirepass");
+    return Buffer.from(bytes, "latin1").toString() || undefined;
   }
 
   needsLogin(): boolean {

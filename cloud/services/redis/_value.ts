@@ -47,6 +47,11 @@ ${KEY_FIELDS}<input type="hidden" name="shown" value="{{.shown}}">
 {{- range .inputs}}<input class="field code" name="{{.name}}" value="{{if eq .name "first"}}{{$.typedFirst}}{{else}}{{$.typedSecond}}{{end}}" placeholder="{{.label}}" aria-label="{{.label}}" autocomplete="off">{{end}}
 <button class="button" name="action" value="add" type="submit">{{.addLabel}}</button>
 </form>
+{{- if eq .type "list"}}<form class="row redis-gap" method="post" action="/redis/key?db={{$.db}}">
+${KEY_FIELDS}<input type="hidden" name="shown" value="{{.shown}}">
+<input class="field code" name="place" value="{{.typedPlace}}" inputmode="numeric" placeholder="Place" aria-label="Place" required autocomplete="off"><input class="field code" name="replacement" value="{{.typedReplacement}}" placeholder="New value" aria-label="New value" autocomplete="off">
+<button class="button" name="action" value="replace" type="submit">Replace</button>
+</form>{{end}}
 {{- else}}<pre class="value redis-gap" id="value" tabindex="0" aria-label="Value">{{.text}}</pre>{{end}}
 <form class="row redis-gap redis-rename" method="post" action="/redis/key?db={{$.db}}">
 ${KEY_FIELDS}
@@ -56,8 +61,9 @@ ${KEY_FIELDS}
 <div class="row redis-actions">
 <form class="row" method="post" action="/redis/key?db={{$.db}}">
 ${KEY_FIELDS}
-<input class="field" name="seconds" inputmode="numeric" placeholder="Seconds" aria-label="Seconds until it expires; empty for no limit" autocomplete="off">
+<input class="field" name="seconds" inputmode="numeric" placeholder="Seconds" aria-label="Seconds until it expires" autocomplete="off">
 <button class="button" name="action" value="expire" type="submit">Expire</button>
+{{- if .expires}}<button class="button" name="action" value="persist" type="submit">Remove TTL</button>{{end}}
 </form>
 <form method="post" action="/redis/key?db={{$.db}}">${KEY_FIELDS}${SEEN_VALUE}
 <button class="button danger" name="action" value="delete" type="submit" data-confirm="Delete the key {{.name}}?">Delete</button></form>
@@ -167,6 +173,7 @@ export async function describeValue(
     back: linkTo({ at, find }),
     type: kind,
     ttl: formatTtl(Number(ttl)),
+    expires: Number(ttl) >= 0,
     size: formatSize(Number(size)),
   };
   if (kind === "string") {
@@ -269,9 +276,13 @@ async function checkElement(
 ): Promise<void> {
   const shape = SHAPES[type];
   const isRemoval = form.get("action") === "remove";
-  if (shape?.get === undefined || !(isRemoval || shape.isReplacing && form.has("shown"))) return;
+  const isByPlace = form.get("action") === "replace";
+  const isReplacing = (isByPlace || shape?.isReplacing) && form.has("shown");
+  if (shape?.get === undefined || !(isRemoval || isReplacing)) return;
 
-  const id = isRemoval ? fromHex(String(form.get("element"))) : bytesOf(form, "first");
+  const id = isRemoval
+    ? fromHex(String(form.get("element")))
+    : bytesOf(form, isByPlace ? "place" : "first");
   const [cell] = await session.look([shape.get(key, id)]);
   if (cell instanceof RespErrorReply) throw new Error(decode(cell.message));
   if (isRemoval) return checkSeen(form.get("seen"), markOfCell(type, cell), "The element");
@@ -297,7 +308,8 @@ async function checkKey(session: RedisSession, key: string, form: FormData): Pro
   }
 
   const action = form.get("action");
-  if (action === "add" || action === "remove") await checkElement(session, key, type, form);
+  const isOfElement = action === "add" || action === "remove" || action === "replace";
+  if (isOfElement) await checkElement(session, key, type, form);
   else if (form.has("seen")) await checkValue(session, key, form);
   return type;
 }
@@ -315,20 +327,31 @@ function commandsFor(key: string, type: string, form: FormData): string[][] {
   }
   if (action === "expire") {
     const seconds = secondsOf(form);
-    return [seconds === "" ? ["PERSIST", key] : ["EXPIRE", key, seconds]];
+    if (seconds === "") throw new Error("Enter the seconds until the key expires.");
+    return [["EXPIRE", key, seconds]];
   }
+  if (action === "persist") return [["PERSIST", key]];
+  if (action === "replace") return [["LSET", key, bytes("place"), bytes("replacement")]];
 
   const shape = SHAPES[type];
-  if (shape && action === "add") return [shape.add(key, bytes("first"), bytes("second"))];
-  if (shape && action === "remove") return shape.remove(key, fromHex(bytes("element")));
+  if (shape && action === "add") {
+    if (bytes("first") === "" && bytes("second") === "") {
+      throw new Error("Nothing was added: the form is empty. The command box can add empty texts.");
+    }
+    return [shape.add(key, bytes("first"), bytes("second"))];
+  }
+  if (shape && action === "remove") {
+    return [...shape.remove(key, fromHex(bytes("element"))), ["EXISTS", key]];
+  }
   throw new Error("There is no such action.");
 }
 
 const DONE: Readonly<Record<string, string>> = {
-  delete: "The key is deleted.",
   save: "Saved.",
   "save-json": "Saved.",
   expire: "The time left is set.",
+  persist: "The key no longer expires.",
+  replace: "Saved.",
   add: "Saved.",
   remove: "Removed.",
 };
@@ -344,19 +367,24 @@ async function transact(session: RedisSession, key: string, form: FormData): Pro
   throw new Error("Nothing was done, since the key changes all the time. Use the command box.");
 }
 
-/** Makes a change. Returns a few words on it, and the key's name afterwards in hexadecimal. */
+/** Makes a change. Returns a few words on it, and the key's name in hexadecimal unless it is gone. */
 export async function changeValue(
   session: RedisSession,
   form: FormData,
-): Promise<{ done: string; hex: string }> {
+): Promise<{ done: string; hex?: string }> {
   const hex = String(form.get("hex"));
-  const [reply] = await transact(session, fromHex(hex), form);
-  if (form.get("action") === "rename") {
+  const action = String(form.get("action"));
+  const reply = (await transact(session, fromHex(hex), form)).at(-1);
+  if (action === "delete") return { done: "The key is deleted." };
+  if (action === "remove" && reply === 0) {
+    return { done: "Removed. It was the last element, so the key is gone." };
+  }
+  if (action === "rename") {
     const name = bytesOf(form, "name");
     if (reply === 0) {
       throw new Error(`The key ${decode(name)} already exists. Choose another name.`);
     }
     return { done: "Renamed.", hex: toHex(name) };
   }
-  return { done: DONE[String(form.get("action"))] ?? "Done.", hex };
+  return { done: DONE[action] ?? "Done.", hex };
 }

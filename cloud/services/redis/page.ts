@@ -233,7 +233,7 @@ function mountChanges(
   route("/key", async (session, sent) => {
     const { done, hex } = await changeValue(session, sent);
     const back = new URL(String(sent.get("back")), "http://console/redis").searchParams;
-    if (sent.get("action") !== "delete") back.set("hex", hex);
+    if (hex !== undefined) back.set("hex", hex);
     back.set("done", done);
     return back;
   });
@@ -308,6 +308,8 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
               typedValue: sent?.get("value"),
               typedName: sent?.get("name"),
               typedFirst: sent?.get("first") ?? "",
+              typedPlace: sent?.get("place") ?? "",
+              typedReplacement: sent?.get("replacement") ?? "",
               typedSecond: sent?.get("second") ?? "",
             };
             if (value !== undefined) data.value = { ...value, ...typed, db };

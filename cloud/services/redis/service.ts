@@ -25,9 +25,14 @@ export function redisService(options: RedisServiceOptions = {}): Service {
 }
 
 class RedisService extends DriverService<RedisSettings, RedisData, OpenRedisServer> {
-  readonly page: ConsolePage = redisPage(() =>
-    this.server && { ...this.server.address, command: this.#plainEndpoint(this.server).command! }
-  );
+  readonly page: ConsolePage = redisPage(() => {
+    const { server } = this;
+    if (server === undefined) return undefined;
+    const { password: firstPassword, ...address } = server.address;
+    const password = server.needsLogin() ? server.currentPassword() ?? firstPassword : undefined;
+    const command = this.#plainEndpoint(server).command!;
+    return { ...address, command, ...password !== undefined && { password } };
+  });
 
   protected override endpointsOf(server: OpenRedisServer): Endpoint[] {
     const plain = this.#plainEndpoint(server);
@@ -41,7 +46,8 @@ class RedisService extends DriverService<RedisSettings, RedisData, OpenRedisServ
 
   #plainEndpoint(server: OpenRedisServer): Endpoint {
     const site = this.#siteOf(server);
-    const { password, hasStoredLogin } = site.settings;
+    const { password } = site.settings;
+    const hasStoredLogin = password === undefined && server.needsLogin();
     return REDIS.endpoints({ ...site, settings: { password, hasStoredLogin } })[0]!;
   }
 

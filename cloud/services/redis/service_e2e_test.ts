@@ -104,7 +104,7 @@ ifAllowed.test("The Redis page shows a key's type, size and time left, and chang
     assertStringIncludes(saved, "Saved.");
     assertStringIncludes(await command('GET "grüße"'), "ä\\nc");
     assertStringIncludes(await page("grüße"), '<dd id="ttl">17 min</dd>', "the time stays");
-    await change("grüße", { action: "expire", seconds: "" });
+    await change("grüße", { action: "persist" });
     assertStringIncludes(await page("grüße"), '<dd id="ttl">no limit</dd>');
     assertStringIncludes(
       await change("grüße", { action: "expire", seconds: "x" }),

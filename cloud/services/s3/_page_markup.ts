@@ -62,7 +62,7 @@ export const TEMPLATE: string = `<div class="page-head"><h1>S3</h1>
 {{- if .endpoint}}<p class="muted small" id="login">{{if .accessKey}}Access key <span class="code">{{.accessKey}}</span>{{with .defaultSecret}}<span class="wide">, secret key <span class="code">{{.}}</span></span>{{end}}{{else}}Accepts any credentials{{end}}</p>
 ${copyTemplate(".endpoint")}{{end}}</div>
 {{- if .problem}}<p class="banner" id="problem" role="alert">{{.problem}} <a href="{{.back}}">Back</a></p>
-{{- else}}{{if .object}}${DETAILS}{{else}}${LIST}{{end}}
+{{- else}}{{with .refusal}}<p class="banner" id="problem" role="alert">{{.}}</p>{{end}}{{if .object}}${DETAILS}{{else}}${LIST}{{end}}
 <form id="change" method="post" action="{{.here}}" hidden></form>{{end}}`;
 
 export const STYLE: string = `

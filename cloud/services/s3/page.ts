@@ -152,6 +152,9 @@ async function change(s3: OpenS3, request: Request, place: Place): Promise<void>
   const [created, folder] = [form.get("create"), form.get("folder")];
   // An ID has no spaces. After that of an object comes its mark.
   const [deleted, seen] = form.get("delete")?.split(" ") ?? [];
+  if (created && s3.store.findBucket(created)) {
+    throw new HttpError(409, `The bucket "${created}" already exists.`);
+  }
   if (created) await ask(s3, targetOf(created, ""), { method: "PUT" });
   if (folder !== null) await createFolder(s3, place, folder);
   if (!deleted) return;
@@ -200,7 +203,13 @@ export function s3Page(running: () => RunningS3 | undefined): ConsolePage {
 
       route("/", async (s3, c, query) => {
         if (c.method !== "POST") return show(c, await describeList(s3, query, linkTo));
-        await change(s3, c.lazyReq, query);
+        try {
+          await change(s3, c.lazyReq, query);
+        } catch (error) {
+          if (!(error instanceof HttpError)) throw error;
+          const list = await describeList(s3, query, linkTo);
+          return show(c, { ...list, refusal: error.message }, error.status);
+        }
         return c.redirect(linkTo(query), 303);
       });
       route("/details", async (s3, c, query) => {

@@ -74,13 +74,37 @@ ifAllowed.test("the S3 page works in a browser (needs Chromium)", {
     for (const [name, problem] of [[MARKUP, /already exists/], ["../a", /not a valid/]] as const) {
       await user.follows("#folder + button", { "#folder": name });
       await user.sees("#problem", problem);
-      await user.follows("#problem a");
     }
     await user.follows(".file a");
     await user.sees(".empty", /No objects here/);
     await user.follows(".crumbs [href*=site]");
     await user.follows("[name=delete]");
     await user.sees(".empty", /No objects here/);
+  });
+
+  await t.step("a bad or taken name of a bucket is refused above the list", async () => {
+    await page.navigate(base);
+    for (const [name, problem] of [["Bad Name", /name|valid/i], ["site", /exists/]] as const) {
+      await user.follows("#create + button", { "#create": name });
+      await user.sees("#problem", problem);
+      await user.sees("#entries .file", /^site$/);
+    }
+  });
+
+  await t.step("an uploaded text in UTF-8 opens as it was written", async () => {
+    await page.navigate(`${base}?bucket=site`);
+    await page.evaluate(`{
+      const chosen = new DataTransfer();
+      chosen.items.add(new File(["Grüße"], "a.txt", { type: "text/plain" }));
+      ${find("#upload")}.files = chosen.files;
+    }`);
+    await user.follows("#upload + button");
+    await showDetails("a.txt");
+    await user.sees("#metadata", /text\/plain; charset=utf-8/);
+    await user.follows("#open");
+    await user.sees("body", /^Grüße$/);
+    await showDetails("a.txt");
+    await user.follows("[name=delete]");
   });
 
   await t.step("buckets and folders have sizes, and a search lasts over its pages", async () => {
