@@ -1,5 +1,6 @@
 /** Decides where each field of a CSV file goes, and how it is read and written so that its value stays. */
 import { type DatabaseView, quoteName, type Structure } from "./database_view.ts";
+import { DECIMAL, FLOAT, INTEGER, SQLITE_TIME } from "./_typed_values.ts";
 
 /** A column of the file, with the narrowest type that holds all its values. */
 export interface CsvField {
@@ -59,15 +60,9 @@ export const SQLITE_TYPES: string = String.raw`
     WHEN VALUE !~* '^\s*[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?\s*$' THEN true
     ELSE VALUE !~ '^\s*(\+|-?0\d)' AND is_held(VALUE::numeric) END)`;
 
-const INTEGER = /^(?:small|big|tiny)?int(?:eger|\d)?$/i;
-const DECIMAL = /^(?:numeric|decimal)[^[]*$/i;
-const FLOAT = /^(?:real|double|float)[^[]*$/i;
 const DATE = /^date$/i;
 const TIMESTAMP = /^(?:timestamp|datetime)[^[]*$/i;
 
-/** What SQLite's date functions read: ISO 8601, or a count of days or seconds. Or nothing. */
-const SQLITE_TIME = String
-  .raw`^(\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?|-?\d+(\.\d+)?)?$`;
 const ZONE = String.raw`\d:\d\d(\.\d+)? ?(Z|UTC|GMT|[+-]\d)`;
 
 const plainName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, "");
@@ -75,6 +70,12 @@ const plainName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g
 /** Whether a column takes no value. An identity takes one, as in `COPY`. */
 function isComputed(column: Structure["columns"][number]): boolean {
   return column.isGenerated && !column.default.endsWith(" as identity");
+}
+
+/** Whether SQLite numbers a column by itself. */
+function isRowId({ name, type }: Structure["columns"][number], structure: Structure): boolean {
+  const { primaryKey, rowKey } = structure;
+  return rowKey.length > 0 && primaryKey.join() === name && /^integer$/i.test(type);
 }
 
 /** The engine cuts a field's name to 63 bytes, of which the last character may need four. */
@@ -100,7 +101,7 @@ function pairByName(fields: readonly CsvField[], { columns }: Structure, notes: 
   });
 }
 
-/** Pairs fields and columns in their order. The file may lack the columns that cannot be written. */
+/** Pairs fields and columns in their order. The file may lack the columns that the table fills. */
 function pairByPosition(
   fields: readonly CsvField[],
   structure: Structure,
@@ -109,6 +110,7 @@ function pairByPosition(
   const columns = [
     structure.columns.filter(({ isGenerated }) => !isGenerated),
     structure.columns.filter((column) => !isComputed(column)),
+    structure.columns.filter((column) => !column.isGenerated && !isRowId(column, structure)),
   ].find(({ length }) => length === fields.length) ?? structure.columns;
   if (fields.length !== columns.length) {
     throw new Error(`The file has ${fields.length} columns, but the table has ${columns.length}`);
@@ -242,4 +244,25 @@ export async function planColumns(
     }
     return { ...column, ...forSqlite(pair, findings) };
   });
+}
+
+/** The primary key of a new table. */
+export interface ImportKey {
+  readonly name: string;
+  /** Whether it numbers the rows, and is not a column of the file. */
+  readonly isAdded: boolean;
+}
+
+/** Takes the file's column `id` as the key if it tells all rows apart, and else adds a column. */
+export async function planKey(fields: readonly CsvField[], survey: Survey): Promise<ImportKey> {
+  const find = (wanted: string) => fields.find(({ name }) => name.toLowerCase() === wanted);
+  const id = find("id");
+  if (id?.type === "bigint" || id?.type === "text") {
+    const [isKey] = await survey("detected", [`count(DISTINCT ${quoteName(id.name)}) = count(*)`]);
+    if (isKey) return { name: id.name, isAdded: false };
+  }
+
+  let name = "id";
+  while (find(name)) name = `row_${name}`;
+  return { name, isAdded: true };
 }

@@ -38,7 +38,7 @@ const TYPES = `${XML}<Types xmlns="${SCHEMAS}/package/2006/content-types">
 <Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>
 <Override PartName="/xl/workbook.xml" ContentType="${CONTENT_TYPE}.sheet.main+xml"/>
 <Override PartName="/xl/styles.xml" ContentType="${CONTENT_TYPE}.styles+xml"/>
-<Override PartName="/xl/sheet.xml" ContentType="${CONTENT_TYPE}.worksheet+xml"/></Types>`;
+<Override PartName="/xl/worksheets/sheet1.xml" ContentType="${CONTENT_TYPE}.worksheet+xml"/></Types>`;
 
 const WORKBOOK = `${XML}<workbook xmlns="${MAIN}" xmlns:r="${RELATIONSHIPS}">
 <sheets><sheet name="Rows" sheetId="1" r:id="worksheet"/></sheets></workbook>`;
@@ -160,9 +160,10 @@ export function writeWorkbook(
     "_rels/.rels": [relationshipsXml({ officeDocument: "xl/workbook.xml" })],
     "xl/workbook.xml": [WORKBOOK],
     "xl/_rels/workbook.xml.rels": [
-      relationshipsXml({ worksheet: "sheet.xml", styles: "styles.xml" }),
+      relationshipsXml({ worksheet: "worksheets/sheet1.xml", styles: "styles.xml" }),
     ],
     "xl/styles.xml": [stylesXml()],
-    "xl/sheet.xml": sheetXml(columns, pages),
+    // The format allows any name, but ExcelJS looks only for this one.
+    "xl/worksheets/sheet1.xml": sheetXml(columns, pages),
   });
 }

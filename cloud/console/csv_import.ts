@@ -6,7 +6,9 @@ import {
   type CsvField,
   HELD_CHECK,
   type ImportColumn,
+  type ImportKey,
   planColumns,
+  planKey,
   SQLITE_TYPES,
   type Survey,
 } from "./_import_columns.ts";
@@ -23,6 +25,11 @@ const HEADER_LINES = 50;
 const DUPLICATE_COLUMN = "42701";
 const BATCH_ROWS = 500;
 const REFUSED_FOR_SQLITE = new RegExp(`^value for domain .*"${HELD_CHECK}"`);
+const ADDED_KEYS = {
+  postgres: "bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY",
+  sqlite: "integer PRIMARY KEY",
+};
+const NUMBER_WITH_UNIT = /^[-+]?(?:\p{Sc}\s?-?\d[\d.,'\s]*|\d[\d.,'\s]*[\p{Sc}%])$/u;
 export const MAX_UPLOAD_BYTES: number = 64 * 2 ** 20;
 
 /** The options of a foreign table that the user may choose: each with its label, and its values with theirs. */
@@ -42,6 +49,8 @@ const OPTIONS: Readonly<Record<string, [string, Readonly<Record<string, string>>
     "windows-1251": "Cyrillic",
     "shift_jis": "Japanese",
     "gb18030": "Chinese",
+    "utf-16le": "UTF-16",
+    "utf-16be": "UTF-16, big-endian",
   }],
 };
 
@@ -78,6 +87,8 @@ type NamedTarget = Target & { readonly sql: string };
 
 interface CsvTable extends AsyncDisposable {
   readonly columns: readonly ImportColumn[];
+  /** The key, if the table is new. */
+  readonly key: ImportKey | undefined;
   readonly notes: readonly string[];
   fetch(count: number): Promise<Rows>;
 }
@@ -161,6 +172,7 @@ async function openCsv(
     );
   }
   const columns = await planColumns({ dialect, structure, fields, hasHeader }, survey, notes);
+  const key = structure ? undefined : await planKey(fields, survey);
   const types = new Map(columns.map(({ field, type }) => [field, type]));
   await create("file", fields.map(({ name }) => ({ name, type: types.get(name) ?? "text" })));
   const list = columns.map(({ field }) => `${quoteName(field)}::text`);
@@ -169,6 +181,7 @@ async function openCsv(
   const kept = parts.move();
   return {
     columns,
+    key,
     notes,
     fetch: async (count) =>
       (await session.query<unknown[]>(`FETCH ${count} FROM rows`, undefined, { raw: true })).rows,
@@ -220,10 +233,13 @@ async function* statementsOf(
   total: { rows: number },
 ): AsyncGenerator<string> {
   const names = csv.columns.map(({ name }) => quoteName(name));
-  if (target.structure === undefined) {
-    yield `CREATE TABLE ${target.sql} (${
-      names.map((name, at) => `${name} ${csv.columns[at]!.declared}`).join(", ")
-    })`;
+  if (csv.key !== undefined) {
+    const key = quoteName(csv.key.name);
+    const columns = names.map((name, at) =>
+      `${name} ${csv.columns[at]!.declared}${name === key ? " NOT NULL PRIMARY KEY" : ""}`
+    );
+    if (csv.key.isAdded) columns.unshift(`${key} ${ADDED_KEYS[view.dialect]}`);
+    yield `CREATE TABLE ${target.sql} (${columns.join(", ")})`;
   }
   for (let rows; (rows = await csv.fetch(BATCH_ROWS)).length > 0; total.rows += rows.length) {
     const values = rows.map((row) =>
@@ -234,6 +250,56 @@ async function* statementsOf(
   }
 
   if (view.dialect === "postgres") yield* advancesOf(view, csv, target);
+}
+
+/** Returns the SQL for a value as its column would store it. */
+function storedValueOf(view: DatabaseView, column: ImportColumn, text: unknown): string {
+  const literal = literalOf(view, column, text);
+  if (view.dialect === "postgres") {
+    // A cast would cut a long text, which the import refuses.
+    return /^(?:character|bit)\b/.test(column.declared)
+      ? literal
+      : `CAST(${literal} AS ${column.declared})`;
+  }
+
+  // Such a column turns a text into a number if it spells one, as this comparison does.
+  const number = `CAST(${literal} AS numeric)`;
+  return column.type === "sqlite_text"
+    ? `iif(${literal} = ${number}, ${number}, ${literal})`
+    : literal;
+}
+
+/** Returns the first rows as the database would store them, with what the user should know. */
+async function describePreview(
+  view: DatabaseView,
+  { columns, key, notes, fetch }: CsvTable,
+  { name, sql }: NamedTarget,
+): Promise<{ columns: string[]; rows: object[]; notes: string[] }> {
+  const texts = await fetch(PREVIEW_ROWS);
+  const values = texts.map((row) =>
+    `(${row.map((text, at) => storedValueOf(view, columns[at]!, text))})`
+  );
+  const rows = texts.length === 0
+    ? []
+    : (await view.read({ name, sql, kind: "table" }, `VALUES ${values}`)).rows;
+
+  const withUnits = columns.filter(({ declared }, at) => {
+    const filled = texts.map((row) => String(row[at] ?? "").trim()).filter(Boolean);
+    return key && declared === "text" && filled.length > 0 &&
+      filled.every((text) => NUMBER_WITH_UNIT.test(text));
+  });
+  const unitNotes = withUnits.map(({ name }) =>
+    `The column "${name}" is text, since its numbers have a unit. Remove it to sort and add them.`
+  );
+
+  const heads = columns.map(({ name, declared }) =>
+    `${name} (${declared || "any"}${name === key?.name ? ", primary key" : ""})`
+  );
+  return {
+    columns: key?.isAdded ? [`${key.name} (added as the primary key)`, ...heads] : heads,
+    rows: rows.map((row, at) => (key?.isAdded ? [at + 1, ...row] : row).map(cellOf)),
+    notes: [...notes, ...unitNotes],
+  };
 }
 
 /** Imports the file, whole or not at all, and returns the number of rows; or returns the data of the preview. */
@@ -263,11 +329,10 @@ export async function importOrPreview(
       await view.write(statementsOf(view, csv, { ...target, sql }, total));
       return total.rows;
     }
-    const rows = (await csv.fetch(PREVIEW_ROWS)).map((row) => row.map(cellOf));
-    const columns = csv.columns.map(({ name, declared }) => `${name} (${declared || "any"})`);
-    const notes = target.sql === undefined ? csv.notes : [exists, ...csv.notes];
+    const preview = await describePreview(view, csv, { ...target, sql });
+    const notes = target.sql === undefined ? preview.notes : [exists, ...preview.notes];
     const problem = form.get("do") === "import" && "Nothing was imported yet: the table exists.";
-    return { ...frame, notes, columns, rows, ...problem && { problem } };
+    return { ...frame, ...preview, notes, ...problem && { problem } };
   } catch (error) {
     const { message, fields } = error as Error & { fields?: { hint?: string; where?: string } };
     const { hint, where } = fields ?? {};

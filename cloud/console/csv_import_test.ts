@@ -7,7 +7,7 @@ const EVENTS = { sql: "events", structure: { columns: [{ name: "day", type: "dat
 
 ifAllowed.test("the import of a CSV file says truly what is wrong with it", async () => {
   const problems = [
-    ["day\n14/03/2024\n", /^"14.03.2024" is not a date in the form YYYY-MM-DD.*Choose "Dates"/],
+    ["day\n14/03/24\n", /^"14.03.24" is not a date in the form YYYY-MM-DD.*Choose "Dates"/],
     ["day\n03/03/2024\n", /^"03.03.2024" is not a date in the form/],
     ["day\n01/03/2024\n", /^"01.03.2024" can be read in more than one way.*Choose "Dates"/],
     ["day\ncaf\xe9\n", /^The file is not text in utf-8\..*Choose "Encoding"/],

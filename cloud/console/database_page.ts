@@ -41,6 +41,7 @@ import {
 } from "./grid.ts";
 import { checkSeen, markOf } from "./marks.ts";
 import { mountLive } from "./live_view.ts";
+import { RowPlaces } from "./row_places.ts";
 import { serveModule } from "./assets.ts";
 
 /** The most tables that the diagram draws, and objects of a kind that the page lists. */
@@ -48,6 +49,8 @@ const MAX_DRAWN = 200;
 const MAX_LISTED = 2_000;
 /** The room for the boundaries and headers around a file. */
 const FORM_OVERHEAD_BYTES = 4_096;
+/** The files that wait in previews, each in its own tab. */
+const MAX_KEPT_UPLOADS = 5;
 const NOT_OPEN = "The database is not open.";
 const GROUPS = { table: "Tables", view: "Views", function: "Functions" };
 
@@ -97,7 +100,13 @@ function markOfSession(row: readonly unknown[] | undefined, ends: boolean): stri
 
 /** One request to the page. */
 class Visit {
-  constructor(readonly page: PageDescription, readonly view: DatabaseView, readonly c: Context) {}
+  /** @param places Those of each table that has been shown, by database and name. */
+  constructor(
+    readonly page: PageDescription,
+    readonly view: DatabaseView,
+    readonly c: Context,
+    readonly places: Map<string, RowPlaces>,
+  ) {}
 
   /** Makes an address that stays in the chosen database. */
   link(parameters: string[][], route = ""): string {
@@ -116,10 +125,14 @@ class Visit {
     if (object === undefined || object.kind === "function") {
       throw new Error("There is no such table.");
     }
+
+    const name = JSON.stringify([this.view.database, object.sql]);
+    if (!this.places.has(name)) this.places.set(name, new RowPlaces());
     return await tableSource(
       this.view,
       object,
       (table, rest, route) => this.link([["table", table], ...rest], route),
+      this.places.get(name),
     );
   }
 
@@ -342,9 +355,10 @@ export function databasePage(
     const styles = [console.asset("orm.css", STYLE)];
     const scripts = [serveModule(console, "database")];
     const sessions = new TabSessions<SqlSession>();
+    const places = new Map<string, RowPlaces>();
     const visitOf = (c: Context): Visit | undefined => {
       const view = current(c.query("database") || undefined);
-      return view && new Visit(page, view, c);
+      return view && new Visit(page, view, c, places);
     };
     const show = async (c: Context, more: object, refusal?: Refusal): Promise<Response> => {
       const view = "statement" in more ? "sql" : c.query("view");
@@ -448,35 +462,38 @@ export function databasePage(
         return visit.c.redirect(visit.link([["view", "sessions"]]), 303);
       }),
     );
-    /** Only the latest upload is kept, until it is imported. */
-    let upload: Upload | undefined;
+    /** The latest uploads by their tokens, until they are imported. */
+    const uploads = new Map<string, Upload>();
     const importFile = whileOpen(async (visit) => {
       const { view, c } = visit;
       const form = await c.lazyReq.formData();
       const file = form.get("file");
+      const upload = file instanceof File
+        ? { token: crypto.randomUUID(), name: file.name, bytes: await file.bytes() }
+        : uploads.get(String(form.get("upload")));
+      if (upload === undefined) {
+        return await show(c, { problem: "The file is imported already, or no longer here." });
+      }
       if (file instanceof File) {
-        upload = { token: crypto.randomUUID(), name: file.name, bytes: await file.bytes() };
         form.set(
           "target",
           file.name.replace(/\.\w+$/, "").toLowerCase().replace(/[^\p{L}\p{N}]+/gu, "_"),
         );
-      } else if (upload === undefined || form.get("upload") !== upload.token) {
-        return await show(c, { problem: "The file is imported already, or no longer here." });
       }
 
       // It is taken out while it is read, so that a second request cannot import it too.
-      const taken = upload;
-      upload = undefined;
+      uploads.delete(upload.token);
       const target = String(form.get("target"));
       const table = await findTable(view, target);
       const structure = table && await view.structure(table);
-      const outcome = await importOrPreview(view, taken, form, {
+      const outcome = await importOrPreview(view, upload, form, {
         name: target,
         sql: table?.sql,
         structure,
       });
       if (typeof outcome !== "number") {
-        upload ??= taken;
+        uploads.set(upload.token, upload);
+        if (uploads.size > MAX_KEPT_UPLOADS) uploads.delete(uploads.keys().next().value!);
         const tables = (await view.objects()).filter(({ kind }) => kind === "table");
         return await show(c, {
           upload: { ...outcome, target, tables: tables.map(({ name }) => name) },

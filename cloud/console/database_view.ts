@@ -2,6 +2,7 @@
 import { unescapeBytes } from "../../kv/internal.ts";
 import { describeCascade } from "./_cascade.ts";
 import { quoteName } from "./_quote_name.ts";
+import { checkCell, checkOperand } from "./_typed_values.ts";
 import {
   type Choice,
   type Filter,
@@ -12,6 +13,7 @@ import {
   type Selection,
   textOf,
 } from "./grid.ts";
+import { RowPlaces } from "./row_places.ts";
 import type { TabSession } from "./tab_sessions.ts";
 
 export { quoteName };
@@ -22,8 +24,8 @@ export const EXPORT_ROWS = 500;
 /** The rows that the picker of a foreign key offers, and the columns that describe each. */
 const MAX_CHOICES = 30;
 const LABEL_COLUMNS = 2;
-const DATE_TYPE = /^(?:date|timestamp|(?:date|ts|tstz)(?:multi)?range)\b/;
-const YEAR_NOT_FIRST = /(?<![\d./:-])\d\d?(?<mark>[./ -]) ?\d\d?\k<mark> ?\d+/;
+/** The types of PostgreSQL that have no order, and are sorted by their text. */
+const UNORDERED_TYPE = /^(?:json|jsonpath|xml|point|line|lseg|box|path|polygon|circle)(?:\[\])?$/;
 
 export type Rows = readonly (readonly unknown[])[];
 
@@ -180,18 +182,24 @@ function isComparison(operator: string): boolean {
   return !/^\w/.test(operator);
 }
 
-/** Refuses a date such as `05.03.2024`, whose month PostgreSQL takes to be the first number. */
-function checkDates({ dialect }: DatabaseView, type: string, text: string): void {
-  if (dialect !== "postgres" || !DATE_TYPE.test(type)) return;
-  const date = YEAR_NOT_FIRST.exec(text)?.[0];
-  if (date === undefined) return;
-  throw new Error(`Write the date ${date} as YYYY-MM-DD, so that day and month cannot be swapped.`);
+/** Returns a pattern of `GLOB` for a text in any case. SQLite's `LIKE` and `lower()` know only ASCII. */
+function toCaselessGlob(text: string): string {
+  return text.replace(/[\p{L}*?[]/gu, (character) => {
+    const upper = character.toUpperCase();
+    const forms = [character, character.toLowerCase(), upper, upper.toLowerCase()];
+    return `[${[...new Set(forms)].filter((form) => [...form].length === 1).join("")}]`;
+  });
 }
 
 function conditionOf(view: DatabaseView, { column, operator, value }: Filter): string {
   const name = quoteName(column);
   if (operator.endsWith("null")) return `${name} ${operator}`;
   if (isComparison(operator)) return `${name} ${operator} ${view.literal(value)}`;
+  if (view.dialect === "sqlite") {
+    const glob = `${operator === "contains" ? "*" : ""}${toCaselessGlob(value)}*`;
+    return `CAST(${name} AS text) GLOB ${view.literal(glob)}`;
+  }
+
   const pattern = `${operator === "contains" ? "%" : ""}${value.replace(/[!%_]/g, "!$&")}%`;
   return `lower(CAST(${name} AS text)) LIKE lower(${view.literal(pattern)}) ESCAPE '!'`;
 }
@@ -241,6 +249,11 @@ function toIdPart(value: unknown): string {
   return `${typeof value === "number" || typeof value === "bigint" ? "n" : "s"}${value}`;
 }
 
+/** Returns the parts of a row's ID without their types. */
+function readIdParts(id: string): string[] {
+  return (JSON.parse(id) as string[]).map((part) => part.slice(1));
+}
+
 function fromIdPart(view: DatabaseView, part: string): string {
   const text = part.slice(1);
   if (/^n-?[\d.]+(?:e[+-]?\d+)?$/.test(part)) return text;
@@ -286,31 +299,43 @@ export interface TableSource extends GridSource {
   scan(selection: Selection): AsyncIterable<Rows>;
 }
 
-/** Returns a table or view as a grid's source. `linkTo` makes the address of a table with some parameters. */
+/**
+ * Returns a table or view as a grid's source.
+ *
+ * @param linkTo Makes the address of a table with some parameters.
+ * @param places The table's earlier edits, which must outlast the request.
+ */
 export async function tableSource(
   view: DatabaseView,
   object: DatabaseObject,
   linkTo: (table: string, parameters: [string, string][], route?: string) => string,
+  places: RowPlaces = new RowPlaces(),
 ): Promise<TableSource> {
   const { columns, primaryKey, rowKey, references } = await view.structure(object);
   const names = columns.map(({ name }) => name);
   const key = (rowKey.length > 0 ? rowKey : primaryKey).map(quoteName);
   const table = object.sql;
+  const hasMovingRows = rowKey.includes("ctid");
+  const asText = (name: string): string => `CAST(${table}.${quoteName(name)} AS text)`;
   // Pages overlap unless the order is total. A view has no key, and some types have no order.
-  const tieBreakers = key.length > 0
-    ? key.map((name) => `${table}.${name}`)
-    : names.map((name) => `CAST(${table}.${quoteName(name)} AS text)`);
+  const tieBreakers = (): string[] => {
+    if (hasMovingRows) return places.terms(view, table);
+    return key.length > 0 ? key.map((name) => `${table}.${name}`) : names.map(asText);
+  };
   const typeOf = (name: string): string => columns[names.indexOf(name)]!.type;
   const where = (filters: readonly Filter[]): string => {
     for (const { column, operator, value } of filters) {
-      if (isComparison(operator)) checkDates(view, typeOf(column), value);
+      if (isComparison(operator)) checkOperand(view.dialect, typeOf(column), value);
     }
     return whereOf(view, filters);
   };
   const whereAndOrder = ({ filters, sort, isDescending }: Selection): string => {
     const terms = (sort === undefined ? primaryKey : [sort])
-      .map((name) => `${table}.${quoteName(name)}`);
-    const order = [...new Set(sort === undefined ? terms : [...terms, ...tieBreakers])]
+      .map((name) =>
+        UNORDERED_TYPE.test(typeOf(name)) ? asText(name) : `${table}.${quoteName(name)}`
+      );
+    const hasTies = sort !== undefined || hasMovingRows;
+    const order = [...new Set(hasTies ? [...terms, ...tieBreakers()] : terms)]
       .map((term) => `${term}${isDescending ? " DESC" : ""}`).join(", ");
     return `${where(filters)} ${order && `ORDER BY ${order}`}`;
   };
@@ -350,7 +375,7 @@ export async function tableSource(
   const deleteAll = (ids: readonly string[]) => change(`DELETE FROM ${table} ${whereIds(ids)}`);
   const valueOf = (name: string, text: string | null): string => {
     if (text === null) return "NULL";
-    checkDates(view, typeOf(name), text);
+    checkCell(view.dialect, typeOf(name), text);
     return view.literal(/^blob$/i.test(typeOf(name)) ? unescapeBytes(text) : text);
   };
   return {
@@ -400,15 +425,18 @@ export async function tableSource(
       get: async (id: string) => (await select(whereIds([id])))[0],
       delete: (id: string) => deleteAll([id]),
       deleteAll,
-      write(id: string | undefined, values: ReadonlyMap<string, string | null>) {
+      async write(id: string | undefined, values: ReadonlyMap<string, string | null>) {
         const targets = [...values.keys()].map(quoteName);
         const texts = [...values].map(([name, text]) => valueOf(name, text));
         const sets = targets.map((name, at) => `${name} = ${texts[at]}`);
-        if (id !== undefined) {
-          return change(`UPDATE ${table} SET ${sets} ${whereIds([id])} RETURNING ${list}`);
+        if (id === undefined) {
+          const rest = values.size > 0 ? `(${targets}) VALUES (${texts})` : "DEFAULT VALUES";
+          return await change(`INSERT INTO ${table} ${rest}`);
         }
-        const rest = values.size > 0 ? `(${targets}) VALUES (${texts})` : "DEFAULT VALUES";
-        return change(`INSERT INTO ${table} ${rest}`);
+
+        const row = await change(`UPDATE ${table} SET ${sets} ${whereIds([id])} RETURNING ${list}`);
+        if (hasMovingRows && row) places.move(readIdParts(id), readIdParts(row.id!));
+        return row;
       },
     },
   };

@@ -29,3 +29,7 @@ Deno.test("`exportRows()` refuses a text that a spreadsheet would cut", async ()
     "download CSV",
   );
 });
+
+Deno.test("`exportRows()` gives a workbook's sheet the name that ExcelJS looks for", async () => {
+  assertStringIncludes(await bodyOf("spreadsheet", [1]), "xl/worksheets/sheet1.xml");
+});

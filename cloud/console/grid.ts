@@ -1,7 +1,8 @@
 /**
  * The data grid: pages of rows that can be sorted, filtered, opened, edited, added and deleted. Its whole
  * state is in the URL: `sort`, `desc`, `page`, `size`, `row`, `whole` for the row's long field,
- * `hide` for each hidden column, and `where`, `is` and `value` for each filter.
+ * `hide` for each hidden column, and `where`, `is` and `value` for each filter. A page may have an
+ * `offset` of its own, and the link to the next page has the mark of its `first` row.
  */
 import { createHash } from "node:crypto";
 import { isJson } from "../../_internal/is_json.ts";
@@ -277,30 +278,68 @@ export interface Refusal {
   readonly message: string;
 }
 
+/** Returns the offset of the page that a URL asks for. */
+function offsetOf(search: URLSearchParams, size: number): number {
+  const read = (name: string) => /^\d{1,9}$/.exec(search.get(name) ?? "")?.[0];
+  return Number(read("offset") ?? Math.max(0, Number(read("page") ?? 1) - 1) * size);
+}
+
+/** Returns the parameters of the page that starts at an offset. */
+function pageParameters(offset: number, size: number): [string, string][] {
+  const page = Math.ceil(offset / size) + 1;
+  const parameters: [string, string][] = [["page", `${page}`], ["size", `${size}`]];
+  return offset % size === 0 ? parameters : [...parameters, ["offset", `${offset}`]];
+}
+
+/**
+ * Reads a page, and starts it earlier if its expected first row has moved up. That happens when edits
+ * take rows of the page before out of the filters, or further down in the order.
+ */
+async function readPage(
+  source: GridSource,
+  query: GridQuery,
+  first: string | null,
+): Promise<{ rows: GridRow[]; offset: number }> {
+  const { offset, limit } = query;
+  const isFirst = (row: GridRow | undefined) => row !== undefined && markOf(row.id) === first;
+  const rows = await source.read(query);
+  if (first === null || isFirst(rows[0])) return { rows, offset };
+
+  const start = Math.max(0, offset - limit);
+  const before = await source.read({ ...query, offset: start, limit: offset - start });
+  const at = before.findIndex(isFirst);
+  if (at < 0) return { rows, offset };
+  return { rows: [...before.slice(at), ...rows].slice(0, limit), offset: start + at };
+}
+
 /** Reads the page that a URL asks for, and returns the data of {@linkcode GRID}. */
 export async function describeGrid(
   source: GridSource,
   path: string,
-  search: URLSearchParams,
+  asked: URLSearchParams,
   refusal?: Refusal,
 ): Promise<object> {
+  const search = new URLSearchParams(asked);
+  search.delete("first");
   const without = (...names: string[]): [string, string][] =>
-    [...search].filter(([name]) => !names.includes(name));
+    [...search].filter(([name]) => !names.includes(name === "offset" ? "page" : name));
   const link = (dropped: string[], added: [string, string][] = [], route = ""): string =>
     `${path}${route}?${new URLSearchParams([...without("row", "whole", ...dropped), ...added])}`;
-  const page = Number(/^[1-9]\d{0,8}$/.exec(search.get("page") ?? "")?.[0] ?? 1);
   const { filters, sort, isDescending } = selectionOf(source, search);
   const size = pageSizeOf(search);
-  const pageLink = (number: number): string =>
-    link(["page", "size"], [["page", `${number}`], ["size", `${size}`]]);
-  const offset = (page - 1) * size;
   const wanted = search.get("row");
   let problem = refusal?.message;
   const report = (error: Error): undefined => void (problem = error.message);
   // One row more than is shown tells whether there is another page. Counting takes longer, and comes later.
-  const query = { filters, sort, isDescending, offset, limit: size + 1 };
-  const read = await source.read(query).catch(report);
-  const found = read ?? [];
+  const query = { filters, sort, isDescending, offset: offsetOf(search, size), limit: size + 1 };
+  const read = await readPage(source, query, asked.get("first")).catch(report);
+  const { rows: found, offset } = read ?? { rows: [], offset: query.offset };
+  if (offset !== query.offset) search.set("offset", `${offset}`);
+  const pageLink = (start: number, first?: string): string =>
+    link(["page", "size"], [
+      ...pageParameters(start, size),
+      ...first === undefined ? [] : [["first", markOf(first)] as [string, string]],
+    ]);
   const rows = found.slice(0, size);
   const keyOf = ({ id }: GridRow, at: number): string => id === undefined ? `#${at}` : `=${id}`;
   const opened = wanted?.startsWith("=")
@@ -319,7 +358,7 @@ export async function describeGrid(
   return {
     name: source.name,
     path,
-    page,
+    page: Math.ceil(offset / size) + 1,
     sizes: PAGE_SIZES.map((option) => ({ size: option, isChosen: option === size })),
     canDelete: source.delete !== undefined,
     deleteLink: link([], [], "/rows"),
@@ -370,8 +409,8 @@ export async function describeGrid(
       ? `rows ${formatNumber(offset + 1)} to ${formatNumber(offset + rows.length)}`
       : "",
     count: link([], [], "/count"),
-    previous: page > 1 && pageLink(page - 1),
-    next: found.length > size && pageLink(page + 1),
+    previous: offset > 0 && pageLink(Math.max(0, offset - size)),
+    next: found.length > size && pageLink(offset + size, found[size]!.id),
     add: source.write && `${link([], [["row", "new"]])}#row`,
     opened: (opened ?? (wanted === "new" && source.write)) && {
       ...describeRow(source, opened, whole, refusal?.sent),

@@ -13,14 +13,14 @@ for (const dialect of DIALECTS) {
     const early = "1,12345,12345,1,2024-01-02,2024-01-02 03:04:05\n".repeat(MANY);
     const late = "2,01234,+4912345,3.7,2024-01-02 03:04:05,2024-01-02T03:04:05+02:00";
     assertEquals(await db.import("t", `id,zip,phone,size,day,at\n${early}${late}`), MANY + 1);
-    assertEquals((await db.download("t")).trimEnd().split("\r\n").at(-1), late);
+    assertEquals((await db.download("t")).trimEnd().split("\r\n").at(-1), `${MANY + 1},${late}`);
   });
 
   ifAllowed.test(`an import into ${dialect} keeps every digit`, async () => {
     await using db = await consoleOf(dialect);
-    const text = "sim,amount,at\r\n" +
-      "89490200001234567891,12345678901234567.89,2024-01-02 03:04:05.123456789\r\n" +
-      "89490200001234567892,1.5,2024-01-02 03:04:05\r\n";
+    const text = "id,sim,amount,at\r\n" +
+      "1,89490200001234567891,12345678901234567.89,2024-01-02 03:04:05.123456789\r\n" +
+      "2,89490200001234567892,1.5,2024-01-02 03:04:05\r\n";
     assertEquals(await db.import("t", text), 2);
     assertEquals(await db.download("t"), text);
   });
@@ -48,7 +48,8 @@ for (const dialect of DIALECTS) {
     await db.run("CREATE TABLE old (name text, zip text)");
     for (const table of ["old", "fresh"]) {
       assertEquals(await db.import(table, "a,01\nb,02\n", { header: "false" }), 2);
-      assertEquals(await db.rows(`SELECT * FROM ${table}`), [["a", "01"], ["b", "02"]]);
+      const rows = await db.rows(`SELECT * FROM ${table}`);
+      assertEquals(rows.map((row) => row.slice(-2)), [["a", "01"], ["b", "02"]]);
     }
     const { problem } = await db.import("old", "a,1,x\n", { header: "false" });
     assertMatch(problem, /The file has 3 columns, but the table has 2/);
@@ -121,15 +122,15 @@ for (const dialect of DIALECTS) {
 
     await db.run("CREATE TABLE a (x text)", "INSERT INTO a VALUES ('a;b'), ('c;d'), ('e;f')");
     await db.import("b", await db.download("a"));
-    assertEquals(await db.rows("SELECT * FROM b"), await db.rows("SELECT * FROM a"));
+    assertEquals(await db.rows("SELECT x FROM b"), await db.rows("SELECT * FROM a"));
   });
 
   ifAllowed.test(`an import into ${dialect} keeps what only looks like a number`, async () => {
     await using db = await consoleOf(dialect);
     await db.import("a", "ip;phone\n192.168.100.200;612 345 678\n");
-    assertEquals(await db.rows("SELECT * FROM a"), [["192.168.100.200", "612 345 678"]]);
+    assertEquals(await db.rows("SELECT ip, phone FROM a"), [["192.168.100.200", "612 345 678"]]);
     await db.import("b", "version\n3.1\n3.10\n");
-    assertEquals(await db.download("b"), "version\r\n3.1\r\n3.10\r\n");
+    assertEquals(await db.download("b"), "id,version\r\n1,3.1\r\n2,3.10\r\n");
   });
 
   ifAllowed.test(`an import into ${dialect} takes a header of over 63 bytes`, async () => {

@@ -44,13 +44,13 @@ for (const dialect of DIALECTS) {
       /choose it as "Header"/,
     );
     assertEquals(await db.import("t", text, { header: "line 2" }), 1);
-    assertEquals(await db.download("t"), "Name,Amount,Town,No,Country\r\nAda,5,Ulm,1,DE\r\n");
+    assertEquals(await db.download("t"), "id,Name,Amount,Town,No,Country\r\n1,Ada,5,Ulm,1,DE\r\n");
   });
 
   ifAllowed.test(`an import into ${dialect} numbers equal names`, async () => {
     await using db = await consoleOf(dialect);
     assertEquals(await db.import("t", "Title\nn,zip,n\n1,01234,a\n2,5,b\n"), 2);
-    assertEquals(await db.download("t"), "n,zip,n_2\r\n1,01234,a\r\n2,5,b\r\n");
+    assertEquals(await db.download("t"), "id,n,zip,n_2\r\n1,1,01234,a\r\n2,2,5,b\r\n");
   });
 }
 
@@ -58,7 +58,7 @@ ifAllowed.test("an import into PostgreSQL takes a schema, and refuses a name tha
   await using db = await consoleOf("postgres");
   await db.run("CREATE SCHEMA sales");
   assertEquals(await db.import("sales.people", "name\nAda\n"), 1);
-  assertEquals(await db.rows("TABLE sales.people"), [["Ada"]]);
+  assertEquals(await db.rows("SELECT name FROM sales.people"), [["Ada"]]);
   assertMatch((await db.import("n".repeat(70), "name\nAda\n")).problem, /at most 63 bytes/);
 });
 
@@ -85,3 +85,85 @@ ifAllowed.test("PostgreSQL's cells and filters refuse a date that has two readin
     "day,at,note\r\n2024-03-05,2024-03-05 13:00:00+00,05.03.2024\r\n",
   );
 });
+
+for (const dialect of DIALECTS) {
+  ifAllowed.test(`an import into ${dialect} gives a new table a key`, async () => {
+    await using db = await consoleOf(dialect);
+    const cases = [
+      { name: "plain", text: "n\na\na\n", key: "id" },
+      { name: "own", text: "ID,n\n7,a\n3,a\n", key: "ID" },
+      { name: "repeated", text: "id,n\n7,a\n7,a\n", key: "row_id" },
+    ];
+    for (const { name, text, key } of cases) {
+      assertEquals(await db.import(name, text), 2);
+      assertEquals((await db.view.structure({ name, sql: name, kind: "table" })).primaryKey, [key]);
+    }
+
+    assertEquals(await db.import("plain", "b\n", { header: "false" }), 1);
+    assertEquals(await db.download("plain"), "id,n\r\n1,a\r\n2,a\r\n3,b\r\n");
+  });
+
+  ifAllowed.test(`a preview for ${dialect} shows what will be stored`, async () => {
+    await using db = await consoleOf(dialect);
+    await db.run("CREATE TABLE t (price numeric(10, 2), ok boolean, day date)");
+    const text = "price,ok,day\n1.555,yes,14/03/2024\n1.50,no,01/04/2024\n";
+    const { rows } = await db.import("t", text, { do: "preview" });
+    await db.import("t", text);
+    const stored = (await db.rows("SELECT * FROM t")).map((row) => row.map(String));
+    assertEquals(rows.map((row) => row.map((cell) => cell.text)), stored);
+    assertEquals(stored[0][0], dialect === "postgres" ? "1.56" : "1.555");
+    assertEquals(stored[1][2], "2024-04-01");
+
+    const { notes } = await db.import("u", "a;b;c\n1.234,50 €;12,5%;x\n", { do: "preview" });
+    assertEquals(notes.map((note) => /"(\w)" is text.* a unit/.exec(note)?.[1]), ["a", "b"]);
+  });
+
+  ifAllowed.test(`a cell of ${dialect} refuses what is not a number or a date`, async () => {
+    await using db = await consoleOf(dialect);
+    await db.run("CREATE TABLE t (price numeric, count bigint, size real, day date, cost money)");
+    const source = await sourceOf(db, "t");
+    const write = (values) => source.write(undefined, new Map(Object.entries(values)));
+    const refused = [
+      { price: "12,5" },
+      { price: "" },
+      { count: "1.5" },
+      { count: "89490200001234567891" },
+      { size: "12,5" },
+      { day: "05.03.2024" },
+      { day: "2024-02-30" },
+      ...dialect === "postgres" ? [{ cost: "12,5" }] : [],
+    ];
+    for (const values of refused) await assertRejects(() => write(values), Error);
+    const filters = [{ column: "price", operator: ">", value: "2000,5" }];
+    await assertRejects(() => source.read({ filters, offset: 0, limit: 1 }), Error, "2000,5");
+
+    await write({ price: "12.5", count: "-3", size: "1e3", day: "2024-03-05" });
+    assertEquals(
+      await db.download("t"),
+      "price,count,size,day,cost\r\n12.5,-3,1000,2024-03-05,\r\n",
+    );
+  });
+
+  ifAllowed.test(`a filter of ${dialect} ignores the case of any letter, and JSON sorts`, async () => {
+    await using db = await consoleOf(dialect);
+    await db.run(
+      "CREATE TABLE t (name text, extra json)",
+      `INSERT INTO t VALUES ('Köln', '[3]'), ('Øystein', '[1]'), ('a*[%]?', '[2]')`,
+    );
+    const source = await sourceOf(db, "t");
+    const read = async (query) =>
+      (await source.read({ filters: [], offset: 0, limit: 9, ...query })).map(({ cells }) =>
+        cells[0]
+      );
+    const cases = [
+      { operator: "contains", value: "KÖLN", found: ["Köln"] },
+      { operator: "starts with", value: "øystein", found: ["Øystein"] },
+      { operator: "starts with", value: "stein", found: [] },
+      ...[..."*[%]?"].map((value) => ({ operator: "contains", value, found: ["a*[%]?"] })),
+    ];
+    for (const { found, ...filter } of cases) {
+      assertEquals(await read({ filters: [{ column: "name", ...filter }] }), found, filter.value);
+    }
+    assertEquals(await read({ sort: "extra" }), ["Øystein", "a*[%]?", "Köln"]);
+  });
+}

@@ -33,6 +33,23 @@ function say(text: string): void {
   byId("grid-status").textContent = text;
 }
 
+/** Has the open form of a row follow an edit of its cells, and keep what has been typed into it. */
+function followRow(id: string, oldKey: string, newKey: string): void {
+  const form = byId<HTMLFormElement>("row");
+  const withId = (address: string): string => {
+    const url = new URL(address, location.href);
+    url.searchParams.set("row", id);
+    return url.href;
+  };
+  form.setAttribute("action", withId(form.getAttribute("action")!));
+  for (const link of findAll<HTMLAnchorElement>(form, ".whole")) link.href = withId(link.href);
+  history.replaceState(null, "", withId(location.href));
+
+  // The user has seen the row's new cells in the grid.
+  const seen = form.querySelector<HTMLInputElement>("[name=seen]")!;
+  if (oldKey.startsWith(`${seen.value}=`)) seen.value = newKey.slice(0, newKey.indexOf("="));
+}
+
 class Grid {
   readonly #table: HTMLTableElement;
   readonly #rows: HTMLTableRowElement[];
@@ -196,8 +213,10 @@ class Grid {
     // A change of the primary key gives the row another ID, as does any change in a table without one.
     const link = row.querySelector("a")!;
     const search = new URLSearchParams(link.search);
-    search.set("row", key.slice(key.indexOf("=")));
+    const id = key.slice(key.indexOf("="));
+    search.set("row", id);
     link.search = String(search);
+    if (row.ariaCurrent) followRow(id, row.dataset.row!, key);
     row.dataset.row = key;
     row.querySelector("input")?.setAttribute("value", key);
 
