@@ -23,6 +23,7 @@ import { decodeText } from "../../_internal/decode_text.ts";
 import { sleep } from "../../_internal/time.ts";
 import { escapeBytes } from "../../_internal/bytes/escape_bytes.ts";
 import { statusText } from "./_status_text.ts";
+import { shortageOf } from "./store/violations.ts";
 import {
   repairStore,
   type ShardedAdmin,
@@ -177,13 +178,19 @@ async function setRule(admin: ShardedAdmin, { words, text, flags }: Given): Prom
     return await admin.deleteRule(prefix);
   }
 
-  await admin.setRule({
+  const rule = {
     prefix,
     replicas: readNumber("replicas", text.replicas, 1) ?? 3,
     regions: text.regions?.split(","),
     leaderRegion: text["leader-region"],
     leaderZone: text["leader-zone"],
-  });
+  };
+  await admin.setRule(rule);
+
+  const { stores } = await admin.status();
+  const staying = stores.filter(({ state }) => state === "up" || state === "silent");
+  const shortage = shortageOf(rule, staying);
+  if (shortage !== undefined) console.error(`The rule waits for more stores: ${shortage}`);
 }
 
 const OVERWRITE = { "--overwrite": "Write over keys that are there." };

@@ -48,11 +48,11 @@ ifAllowed.test("a node imports a Deno KV file, survives a kill, and exports a fi
     console.log(...all.map(({ value }) => value), (await kv.set(["z"], 1)).versionstamp > all[2].versionstamp); kv.close();`,
   );
   assertEquals(shown, "Map(1) { 1 => 2 } Uint8Array(0) [] [Deno.KvU64: 3n] 1 true");
-  assertMatch(
+  assertEquals(
     await run("rule", "!deno!", "--replicas", "5", "--url", url),
-    /^1 .*Cannot set the rule: 5 replicas need 5 stores, and the cluster has 1/,
+    "0 The rule waits for more stores: 5 replicas need 5 stores, and the cluster has 1\n",
   );
-  assertMatch(await run("status", "--url", url), /^0 STORE.*\n1 .* scheduler\n/);
+  assertMatch(await run("status", "--url", url), /^0 STORE.*\n1 .* scheduler\n[^]*"!deno!" +5/);
   assertEquals(await node.stop("SIGTERM"), 0);
 });
 

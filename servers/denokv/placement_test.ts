@@ -3,7 +3,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { ShardedCluster } from "./mod.ts";
 
-ifAllowed.test("a placement rule is refused until the stores that it needs have joined", async () => {
+ifAllowed.test("a rule of regions is refused until the stores that it needs have joined", async () => {
   await using cluster = await ShardedCluster.start({ stores: 1 });
   await using db = await cluster.connect();
   await cluster.add({ region: "eu" });

@@ -67,9 +67,9 @@ export class ShardedAdmin {
   }
 
   /**
-   * Adds a placement rule, or replaces the one with the same prefix. A rule that the present stores
-   * cannot meet is refused. While replicas move, {@linkcode ShardedAdmin.status} lists each range's
-   * `violations`.
+   * Adds a placement rule, or replaces the one with the same prefix. A rule with `regions` is refused
+   * if the present stores cannot meet it; any other waits for more of them.
+   * {@linkcode ShardedAdmin.status} lists each range's `violations`.
    */
   setRule(rule: PlacementRule): Promise<void> {
     return this.#cluster.setRule(rule);

@@ -402,7 +402,7 @@ export class Scheduler {
     }
   }
 
-  /** Refuses a rule that the stores cannot meet, since its keys would stay where it forbids them. */
+  /** A label that no store has is more likely a typing error than a plan. */
   #checkRule(rule: Rule): void {
     const { regions = [], leaderRegion, leaderZone } = rule;
     const places = this.#staying().map(({ place }) => place);
@@ -415,9 +415,12 @@ export class Scheduler {
     }
 
     const shortage = shortageOf(rule, places);
-    if (shortage !== undefined) {
-      throw invalid(`Cannot set the rule: ${shortage}. Add a store first`);
-    }
+    if (shortage === undefined) return;
+    // Its keys would stay on stores that it forbids.
+    if (rule.regions !== undefined) throw invalid(`Cannot set the rule: ${shortage}`);
+
+    const details = { prefix: rule.prefix };
+    this.#options.log?.(logEntry("warn", `A rule waits for more stores: ${shortage}`, details));
   }
 
   async #heartbeat(beat: Heartbeat): Promise<HeartbeatReply> {

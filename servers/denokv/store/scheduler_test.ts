@@ -260,7 +260,7 @@ Deno.test("a hold keeps the safe point back until it expires", () =>
     assertEquals(await admin.holdSafePoint("backup", held, 5_000), false);
   }));
 
-Deno.test("a rule is marked in the status until it is met, and refused if it cannot be", () =>
+Deno.test("a rule is marked in the status until it is met, and one of regions needs their stores", () =>
   inWorld([["eu-west", "a"], ["eu-north", "b"], ["us-east", "c"]], {}, async (world) => {
     const regions = ["eu-west", "eu-north"];
     const set = (rule) => world.admin.setRule({ prefix: bytes("eu/"), ...rule });
@@ -277,8 +277,10 @@ Deno.test("a rule is marked in the status until it is met, and refused if it can
     assertEquals(await marks(), []);
 
     await assertRejects(() => set({ replicas: 3, regions }), Error, "in eu-west or eu-north");
-    await assertRejects(() => set({ replicas: 5 }), Error, "5 replicas need 5 stores");
-    assertEquals((await world.admin.status()).rules.at(-1).replicas, 2);
+
+    await set({ replicas: 5 });
+    await world.sleep(10_000);
+    assertEquals(await marks(), ["3 of 5 replicas"]);
   }));
 
 Deno.test("`shortageOf()` says what a rule lacks", () => {
