@@ -6,7 +6,7 @@ type Dialect = DatabaseView["dialect"];
 export const INTEGER = /^(?:small|big|tiny)?int(?:eger|\d)?$/i;
 export const DECIMAL = /^(?:numeric|decimal)[^[]*$/i;
 export const FLOAT = /^(?:real|double|float)[^[]*$/i;
-/** What SQLite's date functions read: ISO 8601, or a count of days or seconds. Or nothing. */
+/** The forms that SQLite's date functions read: ISO 8601, or a count of days or seconds. Or nothing. */
 export const SQLITE_TIME: string = String
   .raw`^(\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?|-?\d+(\.\d+)?)?$`;
 

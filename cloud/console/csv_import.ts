@@ -49,8 +49,6 @@ const OPTIONS: Readonly<Record<string, [string, Readonly<Record<string, string>>
     "windows-1251": "Cyrillic",
     "shift_jis": "Japanese",
     "gb18030": "Chinese",
-    "utf-16le": "UTF-16",
-    "utf-16be": "UTF-16, big-endian",
   }],
 };
 
@@ -99,6 +97,11 @@ async function openCsv(
   form: FormData,
   { structure }: Target,
 ): Promise<CsvTable> {
+  // No encoding of the form has NUL bytes, so the engine's advice to choose one would mislead.
+  if (upload.bytes.includes(0)) {
+    throw new Error("The file is a workbook, or text in UTF-16. Save it as CSV in UTF-8");
+  }
+
   await using parts = new AsyncDisposableStack();
   const folder = mkdtempSync(join(tmpdir(), "groundwork-"));
   parts.defer(() => rmSync(folder, { recursive: true }));

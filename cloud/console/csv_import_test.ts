@@ -11,6 +11,7 @@ ifAllowed.test("the import of a CSV file says truly what is wrong with it", asyn
     ["day\n03/03/2024\n", /^"03.03.2024" is not a date in the form/],
     ["day\n01/03/2024\n", /^"01.03.2024" can be read in more than one way.*Choose "Dates"/],
     ["day\ncaf\xe9\n", /^The file is not text in utf-8\..*Choose "Encoding"/],
+    ["\xff\xfed\0a\0y\0", /UTF-16\. Save it as CSV in UTF-8\. $/],
     ["", /^Line 1 of the file /],
   ];
   for (const [text, expected] of problems) {

@@ -1,6 +1,5 @@
 /** Edits in the console lose no row and no typed text, and its messages say what happened. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { Buffer } from "node:buffer";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
@@ -94,21 +93,15 @@ ifAllowed.test("editing tables in the console (needs Chromium)", OPTIONS, async 
     });
   }
 
-  await t.step("a preview outlasts that of another tab, and reads UTF-16", async () => {
+  await t.step("a preview outlasts that of another tab", async () => {
     await page.navigate(`${url}sql?view=import`);
-    const bytes = [...Buffer.from("\ufefftown\nKöln\n", "utf16le")];
-    await page.evaluate(`{
-      const chosen = new DataTransfer();
-      chosen.items.add(new File([Uint8Array.of(${bytes})], "towns.csv"));
-      file.files = chosen.files;
-    }`);
+    await user.chooses("#file", "towns.csv", "town\nKöln\n");
     await user.follows("#upload");
-    await user.sees("#error", /Choose "Encoding"/);
 
     const body = new FormData();
     body.set("file", new File(["a\n1\n"], "other.csv"));
     await (await fetch(`${url}sql/upload?view=import`, { method: "POST", body })).text();
-    await user.follows("button[value=import]", { "[name=encoding]": "utf-16le" });
+    await user.follows("button[value=import]");
     assertEquals(await page.evaluate(`${find("#rows tbody")}?.textContent`), "Open1Köln");
   });
 });

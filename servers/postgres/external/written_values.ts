@@ -96,7 +96,7 @@ export const READINGS = [
 /** Whether a text may be read with an option that the user did not give, but that its column suggests. */
 export function allowsInference(text: string, { decimal, delimiter }: Request["options"]): boolean {
   // With a short year, it may be a version, or have the year first.
-  if (GROUPED_DIGITS.test(text) || SHORT_DATE.exec(text)?.[3]!.length === 2) return false;
+  if (GROUPED_DIGITS.test(text) || SHORT_DATE.exec(text)?.[3]?.length === 2) return false;
   // A scan reads 1.500 as a plain number, and asks its column nothing.
   return decimal !== "," || delimiter === ";" || !/^[^.,]*\.[^.,]*$/.test(text);
 }
