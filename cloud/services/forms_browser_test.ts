@@ -102,7 +102,7 @@ ifAllowed.test("forms act once, and on what their pages show (needs Chromium)", 
     for (let number = 1; number <= 3; number++) {
       shown.push(
         ...await page.evaluate(
-          "[...rows.tBodies[0].rows].map(({ cells }) => +cells[1].textContent)",
+          "[...rows.tBodies[0].rows].map(({ cells }) => +cells[2].textContent)",
         ),
       );
       if (number < 3) await user.follows("#next");
