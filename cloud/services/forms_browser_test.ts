@@ -102,7 +102,7 @@ ifAllowed.test("forms act once, and on what their pages show (needs Chromium)", 
     for (let number = 1; number <= 3; number++) {
       shown.push(
         ...await page.evaluate(
-          "[...rows.tBodies[0].rows].map(({ cells }) => +cells[1].textContent)",
+          "[...rows.tBodies[0].rows].map(({ cells }) => +cells[2].textContent)",
         ),
       );
       if (number < 3) await user.follows("#next");
@@ -216,6 +216,9 @@ ifAllowed.test("forms act once, and on what their pages show (needs Chromium)", 
       await stack.control(serviceOf("postgres").name, "stop");
       await user.sees("#session", /Session ended/);
       await reloads();
+      const banners =
+        `[...document.querySelectorAll(".banner")].filter((node) => node.checkVisibility())`;
+      assertEquals(await page.evaluate(`${banners}.map(({ id }) => id)`), ["stopped"]);
       await sendsOnce("#stopped button", {}, "#tables", /notes/);
     },
   );

@@ -416,6 +416,9 @@ export class Scheduler {
 
     const shortage = shortageOf(rule, places);
     if (shortage === undefined) return;
+    // Its keys would stay on stores that it forbids.
+    if (rule.regions !== undefined) throw invalid(`Cannot set the rule: ${shortage}`);
+
     const details = { prefix: rule.prefix };
     this.#options.log?.(logEntry("warn", `A rule waits for more stores: ${shortage}`, details));
   }
