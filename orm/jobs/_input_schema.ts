@@ -11,6 +11,7 @@ import { isRecord } from "../../_internal/records.ts";
 import { checkSchema, describePath, type StandardSchema } from "../../_internal/standard_schema.ts";
 import { DatabaseError } from "../errors.ts";
 import { hasFields, readInput, type StoredInput, writeInput } from "./_input_json.ts";
+import { getMember, keepRead, recordReads } from "./_input_reads.ts";
 
 const MAX_ISSUES = 5;
 
@@ -33,11 +34,6 @@ function tryToWrite(value: unknown): StoredInput | Error {
 function isSame(first: StoredInput | Error, second: StoredInput | Error): boolean {
   if (first instanceof Error || second instanceof Error) return false;
   return first.input === second.input && first.types === second.types;
-}
-
-function getMember(value: unknown, key: string | number): unknown {
-  const has = typeof value === "object" && value !== null && Object.hasOwn(value, key);
-  return has ? (value as Keywords)[key] : undefined;
 }
 
 /** Returns some schemas with all that they refer to or combine. */
@@ -75,11 +71,21 @@ function keepNamed(value: unknown, given: unknown, schemas: unknown[], root: Key
   return Object.fromEntries(kept);
 }
 
+/** Returns an input with the properties that only its output has, such as defaults. */
+function addMissing(given: unknown, output: unknown): unknown {
+  if (Array.isArray(given)) return given.map((item, at) => addMissing(item, getMember(output, at)));
+  if (!hasFields(given) || !hasFields(output)) return given;
+
+  const members = Object.entries(given).filter(([, member]) => member !== undefined)
+    .map(([key, member]) => [key, addMissing(member, getMember(output, key))]);
+  return { ...output, ...Object.fromEntries(members) };
+}
+
 export class InputSchema {
   readonly #name: string;
   readonly #schema: StandardSchema | undefined;
   /** Read on first use, since a recursive schema may not be complete when the job is defined. */
-  #jsonSchema: Keywords | undefined;
+  #jsonSchema: Keywords | null | undefined;
 
   constructor(name: string, schema: StandardSchema | undefined) {
     this.#name = name;
@@ -88,7 +94,8 @@ export class InputSchema {
 
   /**
    * Returns the columns for a caller's input. They hold the first of these for which the schema gives
-   * the same output: that output and the input, each without undeclared properties, or else the input.
+   * the same output: that output, the input, and the input with its defaults, each without
+   * undeclared properties. Failing that, they hold the input without the properties that the schema does not read.
    */
   async encode(input: unknown): Promise<StoredInput> {
     // The schema gets what a worker would get. A part that cannot be stored may yet be stripped.
@@ -98,11 +105,16 @@ export class InputSchema {
     if (isSame(whole, written)) return whole as StoredInput;
 
     const given = whole instanceof Error ? input : readInput(whole);
-    for (const [value, passed] of [[output, given], [given, undefined]]) {
+    const root = this.#getJsonSchema();
+    const candidates = root === null ? [() => this.#keepAskedFor(output, given)] : [
+      () => keepNamed(output, given, [root], root),
+      () => keepNamed(given, undefined, [root], root),
+      () => keepNamed(addMissing(given, output), undefined, [root], root),
+    ];
+    for (const create of candidates) {
       try {
-        const root = this.#getJsonSchema();
-        const stored = writeInput(keepNamed(value, passed, [root], root));
-        if (isSame(stored, whole)) return stored;
+        const stored = writeInput(await create());
+        if (isSame(stored, whole)) break;
 
         const again = await this.decode(stored);
         if (isDeepStrictEqual(again, output) || isSame(tryToWrite(again), written)) return stored;
@@ -110,7 +122,21 @@ export class InputSchema {
         // A transform need not take its own output, and JSON need not hold it.
       }
     }
-    return whole instanceof Error ? this.#refuse(messageOf(whole), whole) : whole;
+
+    // A transform may fail on the watched copy, as `structuredClone()` does.
+    const stored = tryToWrite(await this.#keepRead(given, given).catch(() => given));
+    return stored instanceof Error ? this.#refuse(messageOf(stored), stored) : stored;
+  }
+
+  async #keepRead(value: unknown, input: unknown): Promise<unknown> {
+    return keepRead(value, input, await recordReads(input, (copy) => this.#validate(copy)));
+  }
+
+  /** Keeps an output's defaults, which a schema asks its input for, and drops what a transform adds. */
+  async #keepAskedFor(output: unknown, given: unknown): Promise<unknown> {
+    const kept = await this.#keepRead(output, given);
+    // The input has no place for the properties within a default.
+    return await this.#keepRead(kept, kept);
   }
 
   /** Returns the schema's output for a stored input. */
@@ -118,14 +144,14 @@ export class InputSchema {
     return this.#validate(readInput(stored));
   }
 
-  #getJsonSchema(): Keywords {
+  #getJsonSchema(): Keywords | null {
     try {
       this.#jsonSchema ??= this.#schema?.["~standard"].jsonSchema
         ?.input({ target: "draft-2020-12", libraryOptions: LENIENT });
     } catch {
       // The standard lets a library throw for a schema that it cannot describe.
     }
-    return this.#jsonSchema ??= {};
+    return this.#jsonSchema ??= null;
   }
 
   async #validate(input: unknown): Promise<unknown> {

@@ -5,6 +5,7 @@ import { toStandardJsonSchema } from "npm:@valibot/to-json-schema@1.8.1";
 import { type } from "npm:arktype@3.0.7";
 import * as v from "npm:valibot@1.6.0";
 import { z } from "npm:zod@4.6.7";
+import { z as z3 } from "npm:zod@4.6.7/v3";
 import { JsonSchema } from "../../../parser/json/mod.ts";
 import { JobQueue, jobTables } from "../../jobs.ts";
 import { insertSchema, integer, memory, table, timestamp } from "../../mod.ts";
@@ -71,6 +72,34 @@ const STORED = [
     { id: 1, unit: "EUR" },
     withToken({ id: 1, unit: "EUR" }),
   ],
+  [
+    "a computed property without JSON Schema",
+    v.pipe(valibotUser, v.transform(withToken)),
+    row,
+    { id: 1, unit: "EUR" },
+    withToken({ id: 1, unit: "EUR" }),
+  ],
+  [
+    "a computed property in a loose object without JSON Schema",
+    v.pipe(v.looseObject({}), v.transform(withToken)),
+    { id: 1 },
+    { id: 1 },
+    withToken({ id: 1 }),
+  ],
+  [
+    "a computed property in a default without JSON Schema",
+    v.optional(v.pipe(valibotUser, v.transform(withToken)), { id: 1 }),
+    undefined,
+    { id: 1, unit: "EUR" },
+    withToken({ id: 1, unit: "EUR" }),
+  ],
+  [
+    "a computed property of zod 3",
+    z3.object({ id: z3.number(), unit: z3.string().default("EUR") }).transform(withToken),
+    row,
+    { id: 1, unit: "EUR" },
+    withToken({ id: 1, unit: "EUR" }),
+  ],
   ["a transform that changes its own output", z.object({ id: id.transform((n) => n * 100) }), row, {
     id: 1,
   }, { id: 100 }],
@@ -120,6 +149,75 @@ Deno.test("A job stores its schema's output, without stripped or computed proper
 
   const { job } = release("job", z.object({ roles: z.map(z.string(), id) }));
   await assertRejects(() => job.enqueue(db, row), Error, "JSON cannot hold");
+});
+
+const split = (text) => text.split(",");
+const random = () => crypto.randomUUID();
+const valibotTo = v.pipe(v.string(), v.transform(split));
+const zodTo = z.string().transform(split);
+const to = "a,b";
+const extra = { kind: "a", size: 1 };
+
+class Sealed {
+  #value;
+  constructor(value) {
+    this.#value = value;
+  }
+  get value() {
+    return this.#value;
+  }
+}
+
+/** A name, a schema that refuses its own output, and what it needs of an input. */
+const NEEDED = [
+  ["a changing default", z.object({ to: zodTo, key: z.string().default(random) }), { to }],
+  ["Valibot", v.object({ to: valibotTo, key: v.optional(v.string(), random) }), { to }],
+  ["zod 3", z3.object({ to: z3.string().transform(split) }), { to }],
+  [
+    "ArkType",
+    type({ "+": "delete", to: type("string").pipe(split), key: ["string", "=", random] }),
+    { to },
+  ],
+  [
+    "a renamed property",
+    z.preprocess(
+      ({ to }) => ({ list: to }),
+      z.object({ list: zodTo.optional(), key: z.string().default(random) }),
+    ),
+    { to },
+  ],
+  [
+    "a part that is passed on",
+    v.object({ to: valibotTo, extra: v.custom(({ kind }) => kind === "a") }),
+    { to, extra },
+  ],
+  [
+    "a part that is kept out of sight",
+    z3.object({
+      extra: z3.any().transform((value) => new Sealed(value)),
+      to: z3.string().transform(split),
+    }),
+    { to, extra },
+  ],
+  ["a record", v.object({ to: valibotTo, extra: v.record(v.string(), v.any()) }), { to, extra }],
+];
+
+Deno.test("A job that stores its caller's input leaves out what the schema strips", async () => {
+  await using db = memory();
+  await db.createTables(...jobTables());
+  for (const [name, schema, needed] of NEEDED) {
+    for (const stripped of [{ password: "secret" }, { avatar: new Uint8Array(1) }]) {
+      const { jobs, job } = release("job", schema);
+      await job.enqueue(db, { ...needed, ...stripped });
+      const { key: _default, ...stored } = JSON.parse((await jobs.list(db))[0].input);
+      assertEquals(stored, needed, name);
+      assertEquals(await jobs.runDue(db), { done: 1, errors: [] }, name);
+    }
+  }
+
+  const { jobs, job } = release("job", v.array(v.object({ to: valibotTo })));
+  await job.enqueue(db, [{ to, password: "secret" }]);
+  assertEquals(JSON.parse((await jobs.list(db))[0].input), [{ to }]);
 });
 
 const before = z.object({ user: id, unit });
