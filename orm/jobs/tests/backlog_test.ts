@@ -1,6 +1,8 @@
 /** A worker's statements must not read the jobs that wait, whether those are due, delayed or unknown. */
 import { assert, assertEquals } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { until } from "../../../_internal/testing/until.ts";
+import { systemClock, type Timer } from "../../../_internal/time.ts";
 import { type Database, type LogEntry, open } from "../../mod.ts";
 import { cluster, onEngine, postgresTest } from "../../postgres/_test_cluster.ts";
 import { JobQueue, jobTables } from "../../jobs.ts";
@@ -43,6 +45,51 @@ Deno.test("A worker finds its jobs through indexes (SQLite)", async () => {
     const steps = rows.map((row) => String(row.at(-1)));
     assertEquals(steps.filter((step) => step.startsWith("SCAN groundwork_jobs")), [], text);
   }
+});
+
+Deno.test("A slow claim, as beside the snapshot of `pg_dump`, does not shrink the next", async () => {
+  const count = 500;
+  const slowMs = 100;
+  let claims = 0;
+  const log = ({ text }: LogEntry) => {
+    if (!text.includes("SET state = 'running'")) return;
+    claims++;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, slowMs);
+  };
+  await using db = open("sqlite::memory:", { log });
+  await db.createTables(...jobTables());
+  const jobs = new JobQueue();
+  const job = jobs.define("job", { run() {} });
+  await job.enqueueMany(db, Array(count).fill({ input: undefined }));
+
+  await using worker = await jobs.start(db);
+  await until(() => worker.stats().done === count);
+  // Batches that shrink stay below twice the ten free places.
+  assert(claims > 0 && claims < count / 25, `${claims} claims`);
+});
+
+Deno.test("A busy worker on SQLite pauses between its jobs, so that others can write", async () => {
+  await using db = open("sqlite::memory:");
+  await db.createTables(...jobTables());
+  const jobs = new JobQueue();
+  let hasWaited = false;
+  let timer: Timer | undefined;
+  let pauses = 0;
+  // Each job outlasts the worker's turn. The timer fires before the next job only after a pause.
+  const work = () => {
+    if (hasWaited) pauses++;
+    timer?.cancel();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60);
+    hasWaited = false;
+    timer = systemClock.after(15, () => hasWaited = true);
+  };
+  const job = jobs.define("job", { run: (_, job) => job.transaction(async () => await work()) });
+  await job.enqueueMany(db, Array(6).fill({ input: undefined }));
+
+  await using worker = await jobs.start(db);
+  await until(() => worker.stats().done === 6);
+  timer?.cancel();
+  assertEquals(pauses, 5);
 });
 
 if (!onEngine) {
