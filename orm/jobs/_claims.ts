@@ -32,6 +32,8 @@ export interface ClaimRequest {
   /** The most jobs to take, in all and of each name. */
   readonly count: number;
   readonly counts: ReadonlyMap<Definition, number>;
+  /** Gets the time until a name's rate allows another start, or `Infinity` if it holds none back. */
+  onRateWait(definition: Definition, waitMs: number): void;
 }
 
 /** The jobs of a metered name that may start. */
@@ -116,6 +118,7 @@ function* claimWithLocks(
       { name, starts: String(rates) },
     ];
   }
+  for (const [definition, { rates }] of choices) request.onRateWait(definition, rates.getWaitMs());
   return rows;
 }
 

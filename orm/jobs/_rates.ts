@@ -36,6 +36,16 @@ export class Rates {
     return (this.#starts.get(group) ?? []).reduce((room, [, count]) => room - count, limit);
   }
 
+  /** Returns the time until the first of the groups without room has some, or `Infinity`. */
+  getWaitMs(): number {
+    let waitMs = Infinity;
+    for (const [group, [oldest]] of this.#starts) {
+      if (this.getRoom(group) > 0) continue;
+      waitMs = Math.min(waitMs, oldest![0] + this.#getRate(group)!.windowMs - this.#nowMs);
+    }
+    return waitMs;
+  }
+
   addStart(group: string): void {
     const rate = this.#getRate(group);
     if (rate === undefined) return;

@@ -23,6 +23,9 @@ export const TENANT = `"role" || ' ' || CASE WHEN tenant = '' THEN settings ELSE
 
 /** Keeps the keys of schedules apart from those of jobs. */
 const SCHEDULE_MARK = "\x1e";
+/** Precedes the id and the key of a job that has passed its key to its successor. */
+const PASSED_MARK = "\x1f";
+const PASSED_PREFIX_LENGTH = PASSED_MARK.length + 36;
 const ROWS_PER_INSERT = 1_000;
 /** How often a replacement tries again after other sessions have taken its key in between. */
 const MAX_KEY_RACES = 20;
@@ -40,7 +43,14 @@ export interface NewJob extends StoredInput {
   /** Makes the row a schedule. */
   readonly cron?: string;
   /** The running job whose handler queues this one. */
-  readonly caller?: { readonly id: string; readonly lease: string } | undefined;
+  readonly caller?: Caller | undefined;
+}
+
+interface Caller {
+  readonly id: string;
+  readonly lease: string;
+  readonly key: string | null;
+  readonly definition: { readonly name: string };
 }
 
 type Selection = JobFilter & { readonly id?: string; readonly after?: string };
@@ -58,6 +68,16 @@ export function newJobId(): string {
   const time = lastIdMs.toString(16).padStart(12, "0");
   const counter = idsInMs.toString(16).padStart(3, "0");
   return `${time.slice(0, 8)}-${time.slice(8)}-7${counter}${crypto.randomUUID().slice(18)}`;
+}
+
+/** Returns the key that a program gave, from its column. */
+function readKey(stored: string | null): string | undefined {
+  return stored?.startsWith(PASSED_MARK) ? stored.slice(PASSED_PREFIX_LENGTH) : stored ?? undefined;
+}
+
+/** Whether a handler queues a job under its own name and key. */
+function isSuccessor({ caller, name, key }: NewJob): boolean {
+  return key !== undefined && caller?.definition.name === name && readKey(caller.key) === key;
 }
 
 /** Returns a job's values. Workers of format 1 claim no job whose `is_suspect` is 2. */
@@ -113,7 +133,8 @@ export class Store {
     const stored = new Set<string>();
     for (let at = 0; at < jobs.length; at += ROWS_PER_INSERT) {
       const batch = jobs.slice(at, at + ROWS_PER_INSERT);
-      for (const id of yield* insertJobs(this.#phrases, origin, batch)) stored.add(id);
+      const others = batch.filter((job) => !isSuccessor(job));
+      for (const id of yield* insertJobs(this.#phrases, origin, others)) stored.add(id);
       for (const job of batch) {
         if (!stored.has(job.id) && (yield* this.#takeKey(origin, job))) stored.add(job.id);
       }
@@ -129,17 +150,29 @@ export class Store {
       ...toValues(job),
       callerId: job.caller?.id,
       callerLease: job.caller?.lease,
+      passedKey: job.caller && PASSED_MARK + job.caller.id + job.key,
     };
     const holder = `name = :name AND "key" = :key AND ${HOLDS_KEY} AND ${isOwn}`;
     const due = `coalesce(:runAtMs, ${now} + :delayMs)`;
 
-    // A tenant may not delete a row, so a job gives up only its key.
+    // A tenant may not delete a row, so a job gives up only its key. One that may yet be retried
+    // keeps a form of it that filters find.
     yield [
-      `UPDATE groundwork_jobs SET "key" = NULL WHERE ${holder} AND (
+      `UPDATE groundwork_jobs SET "key" = CASE WHEN state <> 'done' THEN :passedKey END
+      WHERE ${holder} AND (
         (state = 'done' AND wake_at <= ${now})
         OR (id = :callerId AND (lease = :callerLease OR state = 'done')))`,
       values,
     ];
+
+    // This follows the update, which has waited for any cancellation that was under way.
+    if (isSuccessor(job)) {
+      const { rows } = yield [
+        "SELECT 1 FROM groundwork_jobs WHERE id = :callerId AND state IN ('cancelling', 'cancelled')",
+        values,
+      ];
+      if (rows.length > 0) return false;
+    }
 
     for (let race = 0; race < MAX_KEY_RACES; race++) {
       // This follows in any case, since another session may just have freed the key.
@@ -206,7 +239,9 @@ export class Store {
     if (id !== undefined) conditions.push("id = :id");
     if (name !== undefined) conditions.push("name = :name");
     if (state !== undefined) conditions.push("state = :state");
-    if (key !== undefined) conditions.push('"key" = :key');
+    if (key !== undefined) {
+      conditions.push(`"key" IN (:key, :passedMark || CAST(id AS text) || :key)`);
+    }
     if (after !== undefined) conditions.push("id > :after");
 
     return [conditions.join(" AND "), {
@@ -215,6 +250,7 @@ export class Store {
       name,
       state,
       key: state === "scheduled" ? SCHEDULE_MARK + key : key,
+      passedMark: PASSED_MARK,
       after: after?.toLowerCase(),
     }];
   }
@@ -234,7 +270,7 @@ export class Store {
       state: row[2] as JobState,
       input: row[3] as string | null ?? undefined,
       priority: row[4] as number,
-      key: (row[5] as string | null)?.slice(row[10] === null ? 0 : SCHEDULE_MARK.length) ||
+      key: readKey(row[5] as string | null)?.slice(row[10] === null ? 0 : SCHEDULE_MARK.length) ||
         undefined,
       runAt: new Date(row[6] as number),
       role: row[7] as string || undefined,

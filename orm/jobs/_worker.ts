@@ -27,6 +27,7 @@ import type { Statements } from "./_statements.ts";
 import type { JobWorker, JobWorkerOptions, JobWorkerStats } from "./types.ts";
 
 const DEFAULT_CONCURRENCY = 10;
+const DEFAULT_POLL_MS = 1_000;
 /** The part of a pool that jobs may fill. */
 const POOL_SHARE = 0.8;
 /** A job is a suspect after this many lost leases. */
@@ -69,6 +70,8 @@ export class Worker implements JobWorker {
   readonly #schedules: Schedules;
   readonly #notices: Notices;
   readonly #timers: Timer[] = [];
+  /** For each name that a rate holds back, the timer of its next turn. */
+  readonly #rateTimers = new Map<Definition, Timer>();
   readonly #stopped = Promise.withResolvers<void>();
   readonly #givenUp = new AbortController();
   readonly #stop: () => void;
@@ -145,7 +148,7 @@ export class Worker implements JobWorker {
 
   /** Checks the tables, and works until it is closed. */
   async start(): Promise<void> {
-    const { clock, pollMs = 1_000, signal } = this.#setup;
+    const { clock, pollMs = DEFAULT_POLL_MS, signal } = this.#setup;
     await this.#prepare();
     await this.#notices.connect().catch((error) => this.#report(error));
     if (signal?.aborted || this.#isClosing) return await this.close();
@@ -348,7 +351,12 @@ export class Worker implements JobWorker {
     const startMs = systemClock.monotonic();
     let claims: Claim[];
     try {
-      claims = await claimJobs(this.#site, { definitions, count, counts });
+      claims = await claimJobs(this.#site, {
+        definitions,
+        count,
+        counts,
+        onRateWait: (definition, waitMs) => this.#wakeForRate(definition, waitMs),
+      });
     } catch (error) {
       return this.#report(error);
     }
@@ -365,6 +373,14 @@ export class Worker implements JobWorker {
     // The time of the statement does not count, since smaller claims would slow the database further.
     this.#lastClaim.timeMs += systemClock.monotonic() - startMs;
     this.#accept(claims);
+  }
+
+  /** A longer wait is left to the claim that follows the next poll. */
+  #wakeForRate(definition: Definition, waitMs: number): void {
+    const { clock, pollMs = DEFAULT_POLL_MS } = this.#setup;
+    this.#rateTimers.get(definition)?.cancel();
+    if (this.#isClosing || waitMs >= pollMs) return;
+    this.#rateTimers.set(definition, clock.after(waitMs, this.wake));
   }
 
   /** Lets claimed jobs wait for a place. If one is a suspect, all others go back. */
@@ -534,7 +550,7 @@ export class Worker implements JobWorker {
       attempt.abort(new DOMException("The worker has stopped", "AbortError"));
       this.#outcomes.release(attempt.claim);
     }
-    for (const timer of this.#timers) timer.cancel();
+    for (const timer of [...this.#timers, ...this.#rateTimers.values()]) timer.cancel();
 
     const written = Promise.all([
       this.#isIdle || idle,

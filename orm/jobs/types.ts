@@ -102,7 +102,8 @@ export interface EnqueueOptions {
   priority?: number;
   /**
    * A text of up to 500 characters. The job is not queued if one with the same name, tenant and key
-   * is waiting, running, or kept as done. Only that job's own handler can queue its successor.
+   * is waiting, running, or kept as done. Only that job's own handler can queue its successor,
+   * unless the job was cancelled.
    *
    * @default {none}
    */

@@ -32,6 +32,52 @@ jobsTest("Only a job's own handler queues its successor under its key", async (d
   assertEquals(seen, [0, 1, 2, 3]);
 });
 
+jobsTest("Cancelling by key ends a chain whose job is running", async (db, jobs, clock) => {
+  const ids = [];
+  const poll = jobs.define("poll", {
+    async run(_, job) {
+      await new JobQueue({ clock }).cancelAll(db, { name: "poll", key: "a" });
+      for (const replace of [false, true]) {
+        ids.push(await poll.enqueue(job.db, undefined, { key: "a", delayMs: 1_000, replace }));
+      }
+    },
+  });
+  await poll.enqueue(db, undefined, { key: "a" });
+  await jobs.runDue(db);
+  assertEquals(ids, [undefined, undefined]);
+});
+
+jobsTest("Cancelling by key reaches a job that has passed its key on", async (db, jobs, clock) => {
+  const poll = jobs.define("poll", {
+    async run(_, job) {
+      await poll.enqueue(job.db, undefined, { key: "a", delayMs: 10_000 });
+      throw new Error("Down");
+    },
+  });
+  await poll.enqueue(db, undefined, { key: "a" });
+  await jobs.runDue(db);
+  assertEquals(await jobs.cancelAll(db, { name: "poll", key: "a" }), 2);
+  assertEquals((await jobs.list(db)).map(({ key }) => key), ["a", "a"]);
+
+  await clock.advance(60_000);
+  assertEquals(await jobs.runDue(db), { done: 0, errors: [] });
+});
+
+jobsTest("A worker wakes when the window of a rate opens", async (db, jobs, clock) => {
+  const rate = { limit: 2, windowMs: 100 };
+  for (const [name, limits] of [["name", { rate }], ["group", { perGroup: { rate } }]]) {
+    const job = jobs.define(name, { ...limits, run() {} });
+    await job.enqueueMany(db, Array(6).fill({ input: undefined }));
+
+    await using worker = await jobs.start(db, { only: [job], pollMs: 3_600_000 });
+    await until(() => worker.stats().done === 2);
+    await until(async () => {
+      await clock.advance(10);
+      return worker.stats().done === 6;
+    });
+  }
+});
+
 jobsTest(
   "`replace` debounces a waiting job, and follows a running one",
   async (db, jobs, clock) => {
