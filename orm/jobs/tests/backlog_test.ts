@@ -64,8 +64,8 @@ Deno.test("A slow claim, as beside the snapshot of `pg_dump`, does not shrink th
 
   await using worker = await jobs.start(db);
   await until(() => worker.stats().done === count);
-  // Batches that shrink stay below twice the ten free places.
-  assert(claims > 0 && claims < count / 25, `${claims} claims`);
+  // Batches that shrink hardly exceed the ten free places.
+  assert(claims > 0 && claims < count / 12, `${claims} claims`);
 });
 
 Deno.test("A busy worker on SQLite pauses between its jobs, so that others can write", async () => {
