@@ -16,7 +16,7 @@ import { withErrorCodes } from "./shell/database_command.ts";
 import { importModels, runInProject } from "./shell/load_models.ts";
 import { HISTORY_HELP, runInput, talk } from "./shell/terminal.ts";
 import { modelNotes } from "./adoption/model_notes.ts";
-import { JobQueue, type JobRecord, type JobState } from "./jobs.ts";
+import { type JobFilter, JobQueue, type JobRecord, type JobState } from "./jobs.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import {
   adoptDatabase,
@@ -566,7 +566,6 @@ branches of migrations that are not joined yet.`,
   },
 };
 
-const JOB_OPTIONS = { "--database <url>": "The database." } as const;
 const JOB_STATES: readonly JobState[] = [
   "delayed",
   "ready",
@@ -575,7 +574,33 @@ const JOB_STATES: readonly JobState[] = [
   "done",
   "failed",
   "cancelled",
+  "scheduled",
 ];
+const JOB_OPTIONS = {
+  "--database <url>": "The database.",
+  "--schema <name>": "The schema that holds the tables of jobs. [default: the connection's]",
+  "--state <state>": `Only the jobs in this state: ${JOB_STATES.join(", ")}.`,
+  "--name <name>": "Only the jobs of this name.",
+  "--key <key>": "Only the jobs with this key.",
+} as const;
+
+type JobArguments = Readonly<
+  Partial<Record<"schema" | "state" | "name" | "key", string | undefined>>
+>;
+
+function createQueue({ schema }: JobArguments): JobQueue {
+  return new JobQueue(schema === undefined ? {} : { schema });
+}
+
+function readJobFilter({ state: given, name, key }: JobArguments): JobFilter {
+  const state = JOB_STATES.find((state) => state === given);
+  if (state !== given) throw new UsageError(`--state takes one of ${JOB_STATES.join(", ")}.`);
+  return {
+    ...state !== undefined && { state },
+    ...name !== undefined && { name },
+    ...key !== undefined && { key },
+  };
+}
 
 function rowOfJob({ id, name, state, runAt, tenant, role, errors }: JobRecord): string[] {
   const error = errors.at(-1)?.split("\n")[0] ?? "";
@@ -585,13 +610,29 @@ function rowOfJob({ id, name, state, runAt, tenant, role, errors }: JobRecord): 
 function jobCommand(action: "retry" | "cancel", summary: string, refusal: string): Command<void> {
   return databaseCommand({
     summary,
-    usage: "ID...",
-    words: [1, Infinity],
+    usage: "[ID...]",
+    words: [0, Infinity],
     options: JOB_OPTIONS,
-    examples: ["019b8f2e-6c00-7000-8a3d-5f1c2b7e9d40 --database sqlite:app.db"],
+    examples: [
+      "019b8f2e-6c00-7000-8a3d-5f1c2b7e9d40 --database sqlite:app.db",
+      "--name mail --state failed --database sqlite:app.db",
+    ],
     async run({ words, text }) {
+      const filter = readJobFilter(text);
+      const hasFilter = Object.keys(filter).length > 0;
+      if (hasFilter === words.length > 0) {
+        throw new UsageError("Give either the ids of jobs, or --name, --state or --key.");
+      }
+
       await using db = openDatabase(text.database);
-      const jobs = new JobQueue();
+      const jobs = createQueue(text);
+      if (hasFilter) {
+        const count = await jobs[`${action}All`](db, filter);
+        const verb = action === "retry" ? "retried" : "cancelled";
+        console.log(`${verb} ${count} ${count === 1 ? "job" : "jobs"}`);
+        return 0;
+      }
+
       let exitCode = 0;
       for (const id of words) {
         try {
@@ -621,25 +662,19 @@ const JOBS: Group<void> = {
       summary: "List jobs, oldest first, each with its last error.",
       options: {
         ...JOB_OPTIONS,
-        "--state <state>": `Only the jobs in this state: ${JOB_STATES.join(", ")}.`,
-        "--name <name>": "Only the jobs of this name.",
         "--limit <number>": "The most jobs to list. [default: 100]",
         "--after <id>": "The last job of the previous page.",
         "--json": "Print JSON, with each job's input and all of its errors.",
       },
       examples: ["--database sqlite:app.db --state failed"],
       async run({ text, flags }) {
-        const state = JOB_STATES.find((state) => state === text.state);
-        if (state !== text.state) {
-          throw new UsageError(`--state takes one of ${JOB_STATES.join(", ")}.`);
-        }
+        const filter = readJobFilter(text);
         const limit = readNumber("limit", text.limit, 1) ?? 100;
 
         await using db = openDatabase(text.database);
-        const jobs = await new JobQueue().list(db, {
+        const jobs = await createQueue(text).list(db, {
           limit,
-          ...state !== undefined && { state },
-          ...text.name !== undefined && { name: text.name },
+          ...filter,
           ...text.after !== undefined && { after: text.after },
         });
         if (flags.json) console.log(JSON.stringify(jobs));

@@ -535,4 +535,13 @@ ifAllowed.test("`main()` lists, retries and cancels jobs", async () => {
   await mail.enqueue(db, undefined, { key: "a" });
   const { code, lines } = await jobs("retry", replaced, id);
   assertEquals([code, lines.at(-1)], [1, `retried ${id}`]);
+
+  assertEquals(await jobs("list", "--state", "scheduled"), { code: 0, lines: [] });
+  assertEquals((await jobs("cancel", "--name", "other")).lines, ["cancelled 0 jobs"]);
+  assertEquals((await jobs("cancel", "--name", "mail", "--key", "a")).lines, ["cancelled 1 job"]);
+  await jobs("cancel", id);
+  await queue.retry(db, replaced);
+  assertEquals((await jobs("retry", "--state", "cancelled")).lines, ["retried 1 job"]);
+  assertEquals((await jobs("cancel")).code, 2);
+  assertEquals((await jobs("cancel", id, "--name", "mail")).code, 2);
 });
