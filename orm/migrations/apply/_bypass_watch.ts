@@ -48,7 +48,7 @@ export interface BypassContext {
   /** The migration's name; none for a push. */
   readonly migration: string | undefined;
   readonly text: string;
-  /** The keys of the views that models declare, and so decide about. */
+  /** The keys of the views that their models let cross tenants. */
   readonly declared: readonly string[];
   readonly consent: Consent;
   readonly isDryRun: boolean;

@@ -34,7 +34,7 @@ import { type TrialPlaces, withTrialDialect } from "../trial/trial_site.ts";
 import { NO_DOWN_FILE, NO_TRANSACTION, splitNewLabels, whyNoWayBack } from "../schema_diff.ts";
 import { statementsIn } from "../../sql_text/statements.ts";
 import { withoutPresentTables } from "../schema/underscore_tables.ts";
-import { declaredIn } from "../schema/views.ts";
+import { findCrossingViews } from "../check/crossing_views.ts";
 import type { Database } from "../../database.ts";
 import type { Dialect } from "../../dialect.ts";
 import type { DriverConnection } from "../../driver.ts";
@@ -94,6 +94,9 @@ export function migrationStatus(
     statusOf(db.dialect, migrations, await new StateTable(connection, db.dialect).applied())
   );
 }
+
+/** The SQLSTATE for a label that is used in the transaction which adds it. */
+const UNSAFE_NEW_LABEL = "55P04";
 
 const MIGRATE_DOWN_RULES = { ...MIGRATE_RULES, name: "string" } as const;
 const MIGRATE_UP_RULES = { ...MIGRATE_RULES, allowNewer: "boolean", log: "log" } as const;
@@ -254,9 +257,8 @@ function withLock(
         }
         const reason = whyNoWayBack(text);
         if (reason !== undefined) {
-          // The code is that of the file's own failing statement.
           throw new DatabaseError(
-            "missing_table",
+            "bad_query",
             `Cannot revert migration ${name}: there is no way back. ${reason}. ` +
               `To revert it anyway, rewrite ${name}.down.sql`,
           );
@@ -281,7 +283,7 @@ function withLock(
         const mayCommit = await bypasses.before({
           migration: name,
           text,
-          declared: declaredIn([...history!, text]),
+          declared: findCrossingViews([...history!, text]),
           // A later file may consent, since one that is applied elsewhere cannot be changed.
           consent: withFileConsent(
             options,
@@ -315,6 +317,7 @@ function withLock(
         } catch (error) {
           await settle(restorePragmas);
           bypasses.explain(error);
+          if (options.dryRun) explainNewLabel(error);
           throw error;
         }
         await restorePragmas();
@@ -376,6 +379,13 @@ async function namingFailure({ name, isUp }: Step, run: () => Promise<void>): Pr
     }
     throw error;
   }
+}
+
+/** Adds to the error of a dry run that only its single transaction has caused it. */
+function explainNewLabel(error: unknown): void {
+  if (!(error instanceof DatabaseError) || error.sqlState !== UNSAFE_NEW_LABEL) return;
+  error.message +=
+    ". A dry run cannot try this file, since a new label needs a commit before its use";
 }
 
 /** Commits the labels of enums that a migration both adds and uses; returns the rest of it. */

@@ -49,7 +49,8 @@ export async function pushSchema(
     const mayCommit = await bypasses.before({
       migration: undefined,
       text: rest,
-      declared: models.map(infoOf).filter(({ view }) => view?.query).map(({ name }) => name),
+      declared: models.map(infoOf).filter(({ view }) => view?.options?.securityInvoker === false)
+        .map(({ name }) => name),
       consent: options,
       isDryRun: false,
     });

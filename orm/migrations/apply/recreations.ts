@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { splitConversions } from "../text/conversions.ts";
 import { readRename, type Rename } from "../text/definitions.ts";
 import type { Address, ObjectKind } from "./_live_objects.ts";
 import {
@@ -78,7 +79,7 @@ export interface Recreation {
 export interface Recreations {
   readonly objects: readonly Recreation[];
   /** The columns whose type changes, by the positions of their statements. */
-  readonly retyped: ReadonlyMap<number, Address>;
+  readonly retyped: ReadonlyMap<number, readonly Address[]>;
   /** The names of the columns that are dropped for good. */
   readonly droppedColumns: readonly string[];
   /** The statements that rename tables and columns. */
@@ -155,12 +156,12 @@ export function findRecreations(
   const restoring = statementsOf(inverse ?? "", "postgres");
   const hasViews = text.includes(RECREATES.trim());
 
-  const retyped = new Map<number, Address>();
+  const retyped = new Map<number, Address[]>();
   const objects: Recreation[] = [];
   const droppedColumns: string[] = [];
   for (const [dropAt, statement] of statements.entries()) {
-    const column = mentionIn(statement, [SETS_TYPE]);
-    if (column !== undefined) retyped.set(dropAt, addressOf(column));
+    const columns = splitConversions(statement).flatMap((one) => mentionIn(one, [SETS_TYPE]) ?? []);
+    if (columns.length > 0) retyped.set(dropAt, columns.map(addressOf));
 
     const dropped = mentionIn(statement, DROPS);
     if (dropped === undefined || (dropped.kind === "view" && !hasViews)) continue;

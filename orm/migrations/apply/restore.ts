@@ -266,7 +266,7 @@ export async function runRestoring(
       drops.get(at),
       creates.get(at),
     ];
-    if (retyped !== undefined) await restoration.save(retyped, "retype");
+    for (const column of retyped ?? []) await restoration.save(column, "retype");
     if (dropped !== undefined) {
       const manner = /\sCASCADE\s*;?$/i.test(statement.text) ? "cascade" : "drop";
       definitions.set(dropped, (await restoration.save(dropped.address, manner))?.definition);

@@ -239,7 +239,7 @@ export function beyond(known: readonly Bypass[], present: readonly Bypass[]): By
   );
 }
 
-/** Whether a bypass is a view that a model declares, and so decides about. */
+/** Whether a bypass is one of the views that their models let cross tenants. */
 export function isDeclared({ schema, name }: Bypass, declared: readonly string[]): boolean {
   return declared.includes(name) || declared.includes(`${schema}.${name}`);
 }

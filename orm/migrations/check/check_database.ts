@@ -14,8 +14,10 @@ import { intendedOptions } from "./_lost_options.ts";
 import { printedForm, withoutCasts } from "../text/printed_text.ts";
 import { describeHistory, describeTables, onConnection, trialTexts } from "../trial/trial.ts";
 import { NoTrialError, type TrialSite, withModelSite, withTrialSite } from "../trial/trial_site.ts";
-import { schemasOf } from "../schema_diff.ts";
-import { declaredIn, viewKeys } from "../schema/views.ts";
+import { qualified } from "../../sql_text/sql_tokens.ts";
+import { keyOf, read, schemasOf } from "../schema_diff.ts";
+import { findCrossingViews } from "./crossing_views.ts";
+import { viewKeys } from "../schema/views.ts";
 import { refuseNewOwnFunctions } from "../../sqlite/own_functions.ts";
 import { withKeyCollations } from "../../adoption/key_collations.ts";
 import { partlyModelled } from "../schema/underscore_tables.ts";
@@ -31,11 +33,26 @@ import type { SchemaDescription, SchemaDiff } from "../../ddl/schema_description
 
 const MAY_GUARD = /\b(?:POLICY|SECURITY|security_\w+|check_option|CHECK\s+OPTION)\b/i;
 
+const INVALID_INDEXES =
+  `SELECT nullif(nspname, current_schema())::text, t.relname::text, i.relname::text
+  FROM pg_index JOIN pg_class i ON i.oid = indexrelid JOIN pg_class t ON t.oid = indrelid
+  JOIN pg_namespace n ON n.oid = t.relnamespace WHERE NOT indisvalid`;
+
 function describeLive(db: Database, schemas: readonly string[]): Promise<SchemaDescription> {
   return onConnection(
     db,
     (connection, dialect) => schemaDialectOf(dialect).introspect(connection, schemas),
   );
+}
+
+/** Finds the indexes of some tables that a failed concurrent build has left. They enforce nothing. */
+async function findInvalidIndexes(db: Database, { tables }: SchemaDescription): Promise<string[]> {
+  if (db.dialect.name !== "postgres") return [];
+  const rows = await db.exclusive((connection) => read(connection, INVALID_INDEXES));
+  return (rows as [string | null, string, string][]).flatMap(([space, table, name]) => {
+    const schema = space ?? undefined;
+    return tables.has(keyOf({ name: table, schema })) ? qualified({ name, schema }) : [];
+  });
 }
 
 /** Finds what of the models a database lacks. With `migrations`, it skips what they leave alone. */
@@ -64,8 +81,11 @@ export async function compareWithModels(
   const wanted = withKeyCollations(present, withInvokerViews(present, kept.target));
   const managed = { views: viewKeys(wanted), guards: wanted.guards ?? new Set<string>() };
   const { statements, losses } = await diffManaged(present, wanted, managed, {}, db);
+  const repairs = (await findInvalidIndexes(db, wanted))
+    .filter((index) => !statements.includes(`DROP INDEX ${index}`))
+    .map((index) => `REINDEX INDEX ${index}`);
   return {
-    statements: [...statements, ...await missingGrants(db, all.grants ?? [])],
+    statements: [...repairs, ...statements, ...await missingGrants(db, all.grants ?? [])],
     losses: [...losses, ...kept.losses],
   };
 }
@@ -170,7 +190,7 @@ export async function checkBypasses(
   options: TrialOptions,
 ): Promise<GuardDifferences> {
   const texts = migrations.map(({ up }) => up);
-  const [consent, declared] = [withFileConsent({}, texts), declaredIn(texts)];
+  const [consent, declared] = [withFileConsent({}, texts), findCrossingViews(texts)];
   const found = (db.dialect.name === "postgres" ? await db.exclusive(findBypasses) : [])
     .filter((bypass) => !isDeclared(bypass, declared))
     .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);

@@ -7,6 +7,9 @@ import { DatabaseError } from "../../errors.ts";
 /** Ends the name that a native enum has while a new one with fewer labels takes its place. */
 export const REPLACED = "_replaced";
 
+/** Holds the place of a value while others are exchanged. */
+const SPARE = "(being renamed)";
+
 /** The labels in the definition of an enum; `undefined` for any other definition. */
 export function labelsOf(sql = ""): string[] | undefined {
   const list = /^CREATE TYPE .*? AS ENUM (.*)$/s.exec(sql)?.[1];
@@ -33,6 +36,22 @@ export function resolveValues(to: SchemaDescription, { values = {} }: Renames) {
   });
 }
 
+type Move = readonly [old: string, value: string];
+
+/** Orders renames so that none takes up the result of another. A cycle goes by way of a spare value. */
+function orderMoves(moves: Iterable<Move>): Move[] {
+  const left = new Map([...moves].filter(([old, value]) => old !== value));
+  const ordered: Move[] = [];
+  while (left.size > 0) {
+    const [old, value] = [...left].find(([, value]) => !left.has(value)) ?? [...left][0]!;
+    const isCycle = left.has(value);
+    left.delete(old);
+    if (isCycle) left.set(SPARE, value);
+    ordered.push([old, isCycle ? SPARE : value]);
+  }
+  return ordered;
+}
+
 /** The statements that rename the labels of native enums, and set aside those that lose a label. */
 export function renameEnums(
   from: SchemaDescription,
@@ -44,43 +63,67 @@ export function renameEnums(
     const [there, wanted] = [labelsOf(from.types?.get(name)), labelsOf(sql)];
     if (there === undefined || wanted === undefined) return [];
 
-    const statements = new Map<string, string>();
-    for (const { old, value, refusal } of renamed.filter(({ type }) => type === name)) {
-      if (!there.includes(old) || there.includes(value) || !wanted.includes(value)) {
+    const own = renamed.filter(({ type }) => type === name);
+    const moves = new Map(own.map(({ old, value }) => [old, value]));
+    const labels = there.map((label) => moves.get(label) ?? label);
+    for (const { old, value, refusal } of own) {
+      const isTaken = labels.indexOf(value) !== labels.lastIndexOf(value);
+      if (!there.includes(old) || isTaken || !wanted.includes(value)) {
         throw refusal(
           `the migrations make ${there.join(", ")}, and the models ${wanted.join(", ")}`,
         );
       }
-      statements.set(
-        old,
-        `ALTER TYPE ${name} RENAME VALUE ${quoteText(old)} TO ${quoteText(value)}`,
-      );
     }
 
-    const keepsAll = there.every((label) => wanted.includes(label) || statements.has(label));
+    const statements = orderMoves(moves).map(([old, value]) =>
+      `ALTER TYPE ${name} RENAME VALUE ${quoteText(old)} TO ${quoteText(value)}`
+    );
     const aside = `ALTER TYPE ${name} RENAME TO ${quote(objectNameOf(name).name + REPLACED)}`;
-    return [...statements.values(), ...keepsAll ? [] : [aside]];
+    return labels.every((label) => wanted.includes(label)) ? statements : [...statements, aside];
   });
 }
 
-/** The statements that put the renamed values of the other enumerations into the rows. */
+/** The statements that put the renamed values of the other enumerations into the rows, one a column. */
 function updateValues(to: SchemaDescription, renames: Renames): string[] {
   const renamed = resolveValues(to, renames).filter(({ isNative }) => !isNative);
-  return renamed.map(({ table, column, old, value, refusal }) => {
+  return Array.from(Map.groupBy(renamed, ({ prefix }) => prefix).values(), (own) => {
+    const { table, column } = own[0]!;
     const name = quote(column.name);
     const rules = [table.sql, ...Array.from(table.constraints.values(), ({ sql }) => sql)].join();
-    const [oldItem, item] = [old, value].map((text) => quoteText(JSON.stringify(text)));
-    const [before, after] = [old, value].map(quoteText);
-    const update = `UPDATE ${qualified(table)} SET ${name} =`;
-    if (rules.includes(`replace(${name}, ${item}, '')`)) {
-      return `${update} replace(${name}, ${oldItem}, ${item}) WHERE instr(${name}, ${oldItem})`;
+    const writeItem = (value: string) => quoteText(JSON.stringify(value));
+    const isJson = rules.includes(`replace(${name}, ${writeItem(own[0]!.value)}, '')`);
+    const write = isJson ? writeItem : quoteText;
+    for (const { value, refusal } of own) {
+      if (!rules.includes(write(value))) {
+        throw refusal("the model's enumeration lacks the new value");
+      }
     }
 
-    if (!rules.includes(after!)) throw refusal("the model's enumeration lacks the new value");
-    return column.type.endsWith("[]")
-      ? `${update} array_replace(${name}, ${before}, ${after}) WHERE ${before} = ANY (${name})`
-      : `${update} ${after} WHERE ${name} = ${before}`;
+    const moves = own.map(({ old, value }): Move => [old, value]);
+    const update = `UPDATE ${qualified(table)} SET ${name} =`;
+    if (!isJson && !column.type.endsWith("[]")) {
+      const cases = moves.map(([old, value]) => `WHEN ${write(old)} THEN ${write(value)}`);
+      const olds = moves.map(([old]) => write(old));
+      return `${update} CASE ${name} ${cases.join(" ")} END WHERE ${name} IN (${olds.join(", ")})`;
+    }
+
+    const replace = isJson ? "replace" : "array_replace";
+    const replaced = orderMoves(moves)
+      .reduce(
+        (inner, [old, value]) => `${replace}(${inner}, ${write(old)}, ${write(value)})`,
+        name,
+      );
+    return `${update} ${replaced} WHERE ${name} <> ${replaced}`;
   });
+}
+
+/** Whether renames only exchange values, so that they change rows though the schema stays. */
+export function exchangesValues(to: SchemaDescription, renames: Renames): boolean {
+  const renamed = resolveValues(to, renames);
+  return renamed.length > 0 &&
+    renamed.every(({ prefix, old }) =>
+      renamed.some((other) => other.prefix === prefix && other.value === old)
+    );
 }
 
 /** Adds those statements to a migration's, ahead of the checks that would refuse the old values. */

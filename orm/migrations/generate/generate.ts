@@ -8,7 +8,7 @@ import { buildingConcurrently } from "./concurrent_indexes.ts";
 import { diffManaged } from "./diff_guards.ts";
 import { recordedGuards, renameGuards } from "../merge/guard_history.ts";
 import { guardRecords } from "../text/guard_records.ts";
-import { resolveValues, withRenamedValues } from "./enum_values.ts";
+import { exchangesValues, resolveValues, withRenamedValues } from "./enum_values.ts";
 import { checkDatabase, writeHeader } from "../text/header.ts";
 import { type Consent, refuseLosses, writeConsent } from "../text/losses.ts";
 import { diffGrants } from "./grants.ts";
@@ -130,7 +130,8 @@ export async function migrationTo(
   const recordedRules = readRuleRecords(texts);
   const grants = diffGrants(recordedRules, history, models, renames.tables);
   const statements = withRenamedValues([...up.statements, ...grants.up], models, renames);
-  if (up.statements.length + grants.up.length === 0) return undefined;
+  const isSame = up.statements.length + grants.up.length === 0;
+  if (isSame && !exchangesValues(models, renames)) return undefined;
 
   const back = invertRenames(renames, models);
   const name = `${nextNumber(migrations)}_${title}`;
@@ -162,7 +163,8 @@ export async function migrationTo(
     // Another branch may have added labels too, which a new type would lack.
     const { type, label } = ADDS_LABEL.exec(text)?.groups ?? {};
     if (type !== undefined && to === before) {
-      const message = `Cannot take ${label} from the type ${type}: PostgreSQL's enums only grow`;
+      const message =
+        `Cannot take ${label} from the type ${type} by reverting. Remove it from the model, and generate a migration`;
       throw new DatabaseError("bad_query", message);
     }
     const { statements, losses } = await diffManaged(

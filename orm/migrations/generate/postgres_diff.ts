@@ -1,4 +1,5 @@
 import { flattenCondition, withoutCasts } from "../text/printed_text.ts";
+import { joinConversions } from "../text/conversions.ts";
 import { labelsOf, REPLACED } from "./enum_values.ts";
 import { isMisnamed, keyOf, refuseWithoutValue, renameStatements } from "../schema_diff.ts";
 import {
@@ -73,7 +74,7 @@ function conversion(name: string, from: string, to: string): string {
   if (isSameBase(from, to) || (NUMBERS.test(from) && NUMBERS.test(to))) return `${name}::${to}`;
   if (from === "boolean" && NUMBERS.test(to)) return `${name}::integer::${to}`;
   if (NUMBERS.test(from) && to === "boolean") return `${name} <> 0`;
-  return `${name}::text::${to}`;
+  return from === "text" || to === "text" ? `${name}::${to}` : `${name}::text::${to}`;
 }
 
 /** Types of which each holds all values of those before it. */
@@ -581,7 +582,7 @@ function changeColumns(
 ): string[] {
   const here = qualified(target);
   const drops: string[] = [];
-  const alters: string[] = [];
+  const alters: string[][] = [];
   const adds: string[] = [];
   const computed: string[] = [];
   const gone: string[] = [];
@@ -602,16 +603,20 @@ function changeColumns(
       continue;
     }
     if (!isWider(column.type, wanted.type)) {
-      losses.push(`type of ${keyOf(target)}.${column.name}: ${column.type} to ${wanted.type}`);
+      const isReplaced = column.type.replace(REPLACED, "") === wanted.type;
+      const change = isReplaced
+        ? `${wanted.type} loses labels`
+        : `${column.type} to ${wanted.type}`;
+      losses.push(`type of ${keyOf(target)}.${column.name}: ${change}`);
     }
-    alters.push(...changeColumn(dialect, source, column, wanted, changesCollation(target, column)));
+    alters.push(changeColumn(dialect, source, column, wanted, changesCollation(target, column)));
   }
   for (const column of target.columns) {
     if (source.columns.some((one) => one.name === column.name)) continue;
     refuseWithoutValue(keyOf(target), column, gone);
     add(column);
   }
-  return [...drops, ...alters, ...adds, ...computed];
+  return [...drops, ...joinConversions(alters), ...adds, ...computed];
 }
 
 function changeColumn(

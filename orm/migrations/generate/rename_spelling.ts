@@ -4,7 +4,8 @@ import { invert } from "../schema_diff.ts";
 import type { Renames, SchemaDescription, TableDescription } from "../../ddl/schema_description.ts";
 
 const PARTS: readonly string[] = ["tables", "columns", "values", "kinds"];
-const FORMS = '{ columns: { "table.old": "new" } } or { tables: { "old": "new" } }';
+const FORMS = '{ columns: { "table.old": "new" } }, { tables: { "old": "new" } } or ' +
+  '{ values: { "table.column.old": "new" } }';
 
 const isRecord = (value: unknown): value is object =>
   Object.prototype.toString.call(value) === "[object Object]";

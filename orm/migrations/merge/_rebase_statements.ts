@@ -17,6 +17,7 @@ import {
   readRename,
   withLabels,
 } from "../text/definitions.ts";
+import { cutConversions, splitConversions } from "../text/conversions.ts";
 import { areTwins } from "../_order.ts";
 import { SharedChanges } from "./_shared_changes.ts";
 import {
@@ -64,8 +65,9 @@ class Definitions {
 
   /** Rebases the next step, and records what it defines. */
   rebase(step: Step): RebasedStep {
-    const statements = statementsOf(step.text, this.#dialect);
-    const inverse = statementsOf(step.inverse, this.#dialect);
+    const written = statementsOf(step.text, this.#dialect);
+    const statements = written.flatMap(splitConversions);
+    const inverse = statementsOf(step.inverse, this.#dialect).flatMap(splitConversions);
     const definitions = statements.map((statement) => this.#read(statement));
     const restored = inverse.flatMap((statement) => this.#read(statement) ?? []);
     const bases = new Map(restored.map((definition) => [definition.subject, definition]));
@@ -86,7 +88,8 @@ class Definitions {
         if (result !== definition) replacements.set(at, result.statement);
       }
     }
-    return { ...step, ...findings, text: replaceStatements(step.text, statements, replacements) };
+    const text = replaceStatements(step.text, written.flatMap(cutConversions), replacements);
+    return { ...step, ...findings, text };
   }
 
   #read(statement: string): Definition | undefined {

@@ -169,3 +169,126 @@ postgresTest("Forced row-level security hides no row from the question of consen
   await admin.script("DELETE FROM t");
   assertEquals(await migrateUp(db, [drop]), ["0001_drop"]);
 });
+
+postgresTest("A model's view bypasses policies only while the catalog says so", async () => {
+  await using db = orm.open(await cluster.createDatabase());
+  const notes = table("notes", { tenant: text() }, (t) => ({
+    policies: [orm.policy("own", { using: orm.matchesSetting(t.tenant, "app.tenant") })],
+  }));
+  const listed = orm.view("listed", (q) => q.select().from(notes));
+  const all = orm.view("everyone", (q) => q.select().from(notes), { securityInvoker: false });
+  const grant = "GRANT SELECT ON listed, everyone TO PUBLIC;";
+  const first = (await generateMigration([], [notes, listed, all], "start", {}, db))!;
+  const history = [first, { name: "0002_grant", up: grant }];
+  await migrateUp(db, history);
+
+  const reset = "ALTER VIEW listed RESET (security_invoker);";
+  const texts = [
+    "CREATE OR REPLACE VIEW listed AS SELECT * FROM notes;",
+    `DROP VIEW listed; CREATE VIEW listed AS SELECT * FROM notes; ${grant}`,
+    reset,
+  ];
+  for (const up of texts) {
+    const run = () => migrateUp(db, [...history, { name: "0003_open", up }]);
+    await assertRejects(run, DatabaseError, "guard listed: bypasses the policies of notes");
+  }
+  await db.script(reset);
+  assertStringIncludes((await checkBypasses(db, history, {})).faults.join(), "through listed");
+});
+
+postgresTest(
+  "A model's view does not bypass row-level security that is turned on by hand",
+  async () => {
+    await using db = orm.open(await cluster.createDatabase());
+    const notes = table("notes", { tenant: text() });
+    const listed = orm.view("listed", (q) => q.select().from(notes));
+    const history = [
+      (await generateMigration([], [notes, listed], "start", {}, db))!,
+      { name: "0002_guard", up: "ALTER TABLE notes ENABLE ROW LEVEL SECURITY;" },
+      { name: "0003_grant", up: "GRANT SELECT ON listed TO PUBLIC;" },
+    ];
+    await assertRejects(() => migrateUp(db, history), DatabaseError, "guard listed: bypasses");
+  },
+);
+
+const RENAMED_VALUES = [
+  { name: "a chain", values: ["b", "c"], renames: { a: "b", b: "c" } },
+  { name: "a swap", values: ["a", "b"], renames: { a: "b", b: "a" } },
+];
+for (const { name, values, renames } of RENAMED_VALUES) {
+  onBoth(`Each value is renamed once in ${name}`, async (db, advance) => {
+    const [before, after] = [tickets("a", "b"), tickets(...values)];
+    const rowsOf = (tags: string[]) => tags.map((state) => ({ state, native: state, tags }));
+    await advance([before]);
+    await db.insert(before).values(rowsOf(["a", "b"])).run();
+
+    const keys = ["state", "native", "tags"].flatMap((column) =>
+      Object.entries(renames).map(([old, value]) => [`tickets.${column}.${old}`, value])
+    );
+    const history = await advance([after], { values: Object.fromEntries(keys) });
+    assertEquals(await db.select().from(after).find(), rowsOf([renames.a, renames.b]));
+    await orm.migrateDown(db, history);
+    assertEquals(await db.select().from(before).find(), rowsOf(["a", "b"]));
+  });
+}
+
+onBoth("A hand-written drop asks about rows that were there before", async (db) => {
+  const start = {
+    name: "0001_start",
+    up: `CREATE TABLE t (a text, b text, c text, g text GENERATED ALWAYS AS (a) STORED);
+      CREATE TABLE unused (a text); INSERT INTO t (a) VALUES ('a');`,
+  };
+  const history = [start, { name: "0002_early", up: "ALTER TABLE t DROP COLUMN c;" }];
+  await migrateUp(db, history);
+
+  const apply = (up: string) => migrateUp(db, [...history, { name: "0003_drop", up }]);
+  const drops = [
+    { up: "ALTER TABLE t DROP COLUMN b;", loss: "column t.b" },
+    { up: 'alter table T /* old */ drop "b";', loss: "column t.b" },
+    { up: "DROP TABLE IF EXISTS t;", loss: "table t" },
+  ];
+  for (const { up, loss } of drops) {
+    await assertRejects(() => apply(up), DatabaseError, `allowLoss: ${loss}`);
+  }
+  const harmless = `DROP TABLE unused; DROP TABLE IF EXISTS absent; ALTER TABLE t DROP COLUMN g;
+    CREATE TABLE copy AS SELECT * FROM t; DROP TABLE copy;`;
+  const allowed = `-- allows loss v1: column t.b\n${drops[0]!.up}`;
+  assertEquals(await apply(allowed + harmless), ["0003_drop"]);
+});
+
+postgresTest("An invalid index differs from the model's", async () => {
+  await using db = orm.open(await cluster.createDatabase());
+  await db.createTables(table("t", { a: text() }));
+  await db.script("INSERT INTO t VALUES ('x'), ('x')");
+  await assertRejects(() => db.script("CREATE UNIQUE INDEX CONCURRENTLY one ON t (a)"));
+
+  const model = table("t", { a: text() }, (t) => ({
+    indexes: [{ name: "one", columns: [t.a], unique: true }],
+  }));
+  await db.script("DELETE FROM t");
+  assertEquals(await orm.pushSchema(db, [model]), ['REINDEX INDEX "one"']);
+  assertEquals(await orm.pushSchema(db, [model]), []);
+}, { needsPrivate: true });
+
+postgresTest("A dry run says that it cannot use a new label", async () => {
+  await using db = orm.open(await cluster.createDatabase());
+  const first = (await generateMigration([], [tickets("a")], "start", {}, db))!;
+  await migrateUp(db, [first]);
+  const next = (await generateMigration([first], [tickets("b", "a")], "label", {}, db))!;
+  const run = () => migrateUp(db, [first, next], { dryRun: true });
+  await assertRejects(run, DatabaseError, "A dry run cannot try");
+}, { needsPrivate: true });
+
+postgresTest("One statement converts the columns of a table", async () => {
+  await using db = orm.open(await cluster.createDatabase());
+  const before = table("t", { a: orm.integer().default(1), b: orm.integer() });
+  const after = table("t", { a: text().default("x"), b: text() });
+  const first = (await generateMigration([], [before], "start", {}, db))!;
+  await migrateUp(db, [first]);
+  await db.script("INSERT INTO t VALUES (2, 3)");
+
+  const next = (await generateMigration([first], [after], "types", {}, db))!;
+  assertStringIncludes(next.up, 'USING "a"::text,\n  ALTER COLUMN "b" TYPE text');
+  await migrateUp(db, [first, next]);
+  assertEquals(await db.select().from(after).find(), [{ a: "2", b: "3" }]);
+});
