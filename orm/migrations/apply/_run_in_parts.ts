@@ -14,7 +14,7 @@ import { restoreLocally, type SessionSettings } from "./_session_settings.ts";
 import { isProgressOf, progressMarks, type StateTable } from "./state_table.ts";
 import type { Step } from "../_step.ts";
 import { NO_TRANSACTION, read } from "../schema_diff.ts";
-import { unquote } from "../../sql_text/sql_tokens.ts";
+import { FULL_NAME, IF, NAME, nameOf } from "../text/postgres_names.ts";
 import { type ScriptStatement, statementsIn } from "../../sql_text/statements.ts";
 import type { Dialect } from "../../dialect.ts";
 import type { DriverConnection } from "../../driver.ts";
@@ -38,11 +38,10 @@ const SETS_LEVEL = /^SET\s+TRANSACTION\s+ISOLATION\b/i;
 /** Statements that only set up the session, which a resumed migration needs again. */
 const SETS_SESSION =
   /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b|SELECT\s+(?:pg_catalog\.)?set_config\s*\()/i;
-const NAME = String.raw`(?:"(?:[^"]|"")+"|[^\s".(]+)`;
 const BUILDS_INDEX = new RegExp(
-  String.raw`^CREATE\s+(?:UNIQUE\s+)?INDEX\s+CONCURRENTLY\s+(?:IF\s+NOT\s+EXISTS\s+)?` +
-    String.raw`(?<index>${NAME})\s+ON\s+(?:ONLY\s+)?(?<table>${NAME}(?:\.${NAME})?)`,
-  "i",
+  String.raw`^CREATE\s+(?:UNIQUE\s+)?INDEX\s+CONCURRENTLY\s+${IF}` +
+    String.raw`(?<index>${NAME})\s+ON\s+(?:ONLY\s+)?(?<table>${FULL_NAME})`,
+  "iu",
 );
 const INVALID_INDEX =
   `SELECT indexrelid::regclass::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid
@@ -116,8 +115,7 @@ async function dropInvalidIndex(connection: DriverConnection, statement: string)
   const { index, table } = BUILDS_INDEX.exec(statement)?.groups ?? {};
   if (index === undefined || table === undefined) return;
 
-  const name = index.startsWith('"') ? unquote(index) : index.toLowerCase();
-  for (const [invalid] of await read(connection, INVALID_INDEX, table, name)) {
+  for (const [invalid] of await read(connection, INVALID_INDEX, table, nameOf(index))) {
     await connection.script(`DROP INDEX CONCURRENTLY ${invalid}`);
   }
 }

@@ -34,7 +34,8 @@ export async function lockViews(
   connection: DriverConnection,
   { objects, retyped }: Recreations,
 ): Promise<void> {
-  const addresses = [...objects.map(({ oldAddress }) => oldAddress), ...retyped.values()];
+  const columns = [...retyped.values()].flat();
+  const addresses = [...objects.map(({ oldAddress }) => oldAddress), ...columns];
   const relations = JSON.stringify(addresses.map(({ relation }) => relation));
   const statements = (await read(connection, LOCKS, relations)).flat();
   if (statements.length > 0) await connection.script(statements.join("; "));

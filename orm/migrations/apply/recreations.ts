@@ -14,12 +14,12 @@ import {
   nameOf,
   type ObjectName,
   objectNameOf,
+  QUOTED,
 } from "../text/postgres_names.ts";
 import { statementsOf } from "../_step.ts";
 import { RECREATES } from "../schema/views.ts";
 import { qualified, quote } from "../../sql_text/sql_tokens.ts";
 
-const QUOTED = String.raw`"(?:[^"]|"")+"`;
 const TABLE = String.raw`(?<relation>(?:${QUOTED}\.)?${QUOTED})`;
 const ANY_RELATION = `(?<relation>${FULL_NAME})`;
 const ATTACHED = "(?<kind>POLICY|TRIGGER|RULE)";

@@ -5,12 +5,12 @@
  * @module
  */
 import { readDefinition, readDrop, readRename } from "../text/definitions.ts";
+import { QUOTED } from "../text/postgres_names.ts";
 import { type RebasedStep, statementsOf, type StepConflict } from "../_step.ts";
 import { lossesOf } from "../schema_diff.ts";
 import { quote } from "../../sql_text/sql_tokens.ts";
 import { declaredIn } from "../schema/views.ts";
 
-const QUOTED = '"(?:[^"]|"")+"';
 const DEFINES_TABLE = new RegExp(`^(?:CREATE|ALTER) TABLE (?<table>${QUOTED}) (?:\\(|ADD COLUMN )`);
 
 /** A view or a table, and the statement that last defined it. */

@@ -1,6 +1,6 @@
 /** PostgreSQL rewrites a table once for each statement, so one statement converts all its columns. */
+import { QUOTED } from "./postgres_names.ts";
 
-const QUOTED = String.raw`"(?:[^"]|"")+"`;
 const SETS_TYPE = `ALTER COLUMN ${QUOTED} TYPE `;
 const HEAD = new RegExp(String.raw`^ALTER TABLE (?:${QUOTED}\.)?${QUOTED} (?=${SETS_TYPE})`);
 const JOINT = new RegExp(String.raw`,\r?\n {2}(?=${SETS_TYPE})`);

@@ -1,9 +1,9 @@
 /** Reads what a generated statement does. Statements in any other form are not interpreted. */
 import { withoutConcurrently } from "../generate/concurrent_indexes.ts";
+import { QUOTED } from "./postgres_names.ts";
 import { withoutCasts } from "./printed_text.ts";
 import { itemsOf, namesIn, normalize, tokensOf, unquote } from "../../sql_text/sql_tokens.ts";
 
-const QUOTED = String.raw`"(?:[^"]|"")+"`;
 const WORD = String.raw`(?:${QUOTED}|[\p{Ll}_][\p{Ll}\d_$]*)`;
 const TABLE = String.raw`(?<table>(?:${QUOTED}\.)?${QUOTED})`;
 const RELATION = String.raw`(?:${WORD}\.)?${WORD}`;

@@ -2,8 +2,10 @@
 import { unquote } from "../../sql_text/sql_tokens.ts";
 import { commentEnd, tokenPattern } from "../../sql_text/statements.ts";
 
+/** The source of a pattern for a name in quotes. */
+export const QUOTED = String.raw`"(?:[^"]|"")+"`;
 /** The source of a pattern for one name, with or without quotes. */
-export const NAME = String.raw`(?:"(?:[^"]|"")+"|(?<![\p{L}\w$])[\p{L}_][\p{L}\w$]*)`;
+export const NAME = String.raw`(?:${QUOTED}|(?<![\p{L}\w$])[\p{L}_][\p{L}\w$]*)`;
 /** The source of a pattern for a name that may have a schema. */
 export const FULL_NAME = String.raw`${NAME}(?:\s*\.\s*${NAME})?`;
 /** The source of a pattern for an optional `IF EXISTS` or `IF NOT EXISTS`. */
