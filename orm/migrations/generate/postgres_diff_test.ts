@@ -78,8 +78,8 @@ async function changes(from: SchemaDescription, to: string, renames: Renames = {
 const SERIAL = "= nextval('s'::regclass)";
 const CHANGES: [from: string, to: string, statements: string][] = [
   ["a boolean", "a integer", "ALTER a TYPE integer USING a::integer::integer"],
-  ["a boolean", "a text", "ALTER a TYPE text USING a::text::text"],
-  ["a text", "a integer", "ALTER a TYPE integer USING a::text::integer"],
+  ["a boolean", "a text", "ALTER a TYPE text USING a::text"],
+  ["a text", "a integer", "ALTER a TYPE integer USING a::integer"],
   ["a real", "a boolean", "ALTER a TYPE boolean USING a <> 0"],
   [
     "a integer = 1",
@@ -148,7 +148,7 @@ const CHANGES: [from: string, to: string, statements: string][] = [
   [
     "a real; c: CHECK (a > 0) NOT VALID; k: UNIQUE (a)",
     "a text; t_a_check: CHECK (a > 0); t_a_key: UNIQUE (a)",
-    "DROP CONSTRAINT c; ALTER a TYPE text USING a::text::text; ADD CONSTRAINT c CHECK (a > 0) NOT VALID",
+    "DROP CONSTRAINT c; ALTER a TYPE text USING a::text; ADD CONSTRAINT c CHECK (a > 0) NOT VALID",
   ],
   [
     "a int; b int; k: UNIQUE (b); f: FOREIGN KEY (b) REFERENCES u(b) | b int",
