@@ -312,6 +312,7 @@ postgresTest("A view that replaces a guarded one under another name needs consen
   await using db = open(await cluster.createDatabase());
   const history = await extend(db, [], { isGuarded: false });
   history.push(byHand("0002_guards", "ALTER VIEW listed SET (security_invoker = true)"));
+  await migrateUp(db, history);
 
   const [tickets] = modelsOf({ isGuarded: false });
   const rename = (options: orm.ViewOptions) => {
