@@ -280,7 +280,8 @@ databaseTest(
       [[row(0, "mug", 3), row(1, "pot", 2), row(2, "", "")], [{ ...mug, qty: 3 }, pot]],
       [[row(0, "mug", 1), "lines[0][_destroy]=true", row(1, "pot", 5)], [{ ...pot, qty: 5 }]],
       [[row(0, "", ""), row(1, "pot", 2), row(2, "tin", 4)], [pot, { sku: "tin", qty: 4 }]],
-      [[row(0, "pot", 2), row(1, "mug", 1)], [pot, mug]],
+      [["lines[0][qty]=2", "lines[1][qty]=5"], [{ ...mug, qty: 2 }, { ...pot, qty: 5 }]],
+      [["lines[0][qty]=2", "lines[1][qty]=1"], [{ ...mug, qty: 2 }, { ...pot, qty: 1 }]],
       [[row(1, "pot", 3)], [{ ...pot, qty: 3 }]],
     ];
     await db.insert(orders).values({ lines: null }).run();

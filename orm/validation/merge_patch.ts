@@ -82,26 +82,14 @@ function mergeKeys(stored: unknown, patch: object, example: unknown): unknown {
   return isChanged ? merged : stored;
 }
 
-/** A script may have moved rows, so only that many are looked for at another number. */
-const MAX_MOVED_ROWS = 200;
-
+/** A row's number is its position in the stored list. */
 function mergeRows(stored: unknown, rows: readonly IndexedRow[], example: unknown): unknown {
   const old = Array.isArray(stored) ? stored : [];
-  const free = new Set(old.keys());
-  const claim = ({ patch }: IndexedRow, at: number) =>
-    free.has(at) && mergePatch(old[at], patch) === old[at] && free.delete(at);
-
-  // An unchanged row is found by its content, and a changed one by its number.
-  const places = rows.map((row) => claim(row, row.index) ? row.index : undefined);
-  for (const [at, row] of rows.slice(0, MAX_MOVED_ROWS).entries()) {
-    if (row.blank === undefined) places[at] ??= [...free].find((place) => claim(row, place));
-  }
-
-  const merged = rows.flatMap(({ index, blank, patch }, at) => {
-    if (places[at] !== undefined) return [old[places[at]]];
+  const merged = rows.flatMap(({ index, blank, patch }) => {
+    const base = old[index];
+    if (base !== undefined && mergePatch(base, patch) === base) return [base];
     if (blank !== undefined) return [];
 
-    const base = free.has(index) ? old[index] : undefined;
     const model = example && (base ?? readPart(example, 0));
     return [base === undefined ? createPart(patch, model) : mergePatch(base, patch, model)];
   });
