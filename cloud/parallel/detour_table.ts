@@ -1,10 +1,10 @@
-import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { Preload } from "./_preload.ts";
 import type { Detour } from "./preload/detours.ts";
-import { markOf, PIPES_VARIABLE, VARIABLES_FILE } from "./preload/variables.ts";
+import { markOf, PIPES_VARIABLE, programMarkOf, VARIABLES_FILE } from "./preload/variables.ts";
 
 /** The facts about a command that decide the form of its preload. */
 export interface PreloadNeeds {
@@ -65,6 +65,14 @@ export class DetourTable implements Disposable {
   /** Tells whether a client has come to a port that is free or refused. One that may not write leaves no sign. */
   wasDialled(port: number): boolean {
     return existsSync(markOf(this.path, port));
+  }
+
+  /** Lists the programs that tests were not allowed to start, each with the port that it could reach. */
+  listRefusedPrograms(): { name: string; port: number }[] {
+    return [...this.#detours.values()].flat().flatMap(({ from: port }) => {
+      const mark = programMarkOf(this.path, port);
+      return existsSync(mark) ? { name: readFileSync(mark, "utf8"), port } : [];
+    });
   }
 
   /** Saves the command's variables, for the preload to restore where a task runner drops them. */

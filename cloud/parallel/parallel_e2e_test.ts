@@ -152,9 +152,11 @@ ifAllowed.test(
       "Using the services of compose.yaml.",
     ]);
 
-    const missing = await run({ ".git": "" });
-    assertEquals(missing.code, 2);
-    assertStringIncludes(missing.output, "A service is missing");
+    const script = "node --test a.test.cjs";
+    const files = { ".git": "", "a.test.cjs": 'console.log("it has run")' };
+    const none = await runProject({ options: "--parallel", script, files });
+    assertEquals(none.code, 0, none.output);
+    assertStringIncludes(none.output, "it has run");
   },
 );
 

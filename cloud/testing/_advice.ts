@@ -90,20 +90,6 @@ async function adviseServices({ own, child }: RunArguments): Promise<string | un
   return [...offer(advice, args), "Leave out any that the tests do not use."].join("\n");
 }
 
-/** Describes a run without services. No command comes last, since a pointer to the help follows. */
-export function describeMissing(args: RunArguments): string {
-  const [docker] = adviseDocker(args);
-  if (docker !== undefined) {
-    return `A service is missing.\n${docker}\nOtherwise, name the services.`;
-  }
-
-  const problem = "A service is missing, and none is in a job of GitHub Actions or GitLab CI, a " +
-    "Compose file, a dev container, or the drivers of package.json or deno.json.";
-  const named = { ...args, own: ["postgres", "redis", ...args.own] };
-  const example = args.child.length > 0 ? offer("To use PostgreSQL and Redis", named) : [];
-  return [problem, ...example, "Name the services, or a Compose file with -f."].join("\n");
-}
-
 /** Suggests naming the services, if those that the project declares are out of reach. */
 export async function adviseNaming(error: Error, { own, child }: RunArguments): Promise<string[]> {
   const { code } = error as { code?: string };

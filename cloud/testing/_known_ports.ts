@@ -59,6 +59,8 @@ export interface KnownPort {
   readonly isOfNearest?: boolean;
   /** The usual port of its protocol, or 0 if that is not known. */
   readonly protocol: number;
+  /** Whether its service is one that the run skips. */
+  readonly isSkipped?: boolean;
   /** Whether it is only the default of some clients, which neither the run nor the project names. */
   readonly isPresumed?: boolean;
 }
@@ -157,7 +159,8 @@ export async function listKnownPorts(
   const chosen = declared.flatMap(({ service, expected: port, target, servedBy }): KnownPort[] => {
     const servers = wanted.filter(({ server }) => server && server.service === servedBy?.service);
     const part = servedBy?.port ?? "port";
-    return port ? [{ port, owner: service, servers, part, protocol: target }] : [];
+    const isSkipped = !declared.some((other) => other.service === service && other.servedBy);
+    return port ? [{ port, owner: service, servers, part, protocol: target, isSkipped }] : [];
   });
   const usual = wanted.flatMap(usualPortsOf).map((port) => assign(wanted, port, "", port));
 

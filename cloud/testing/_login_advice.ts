@@ -94,7 +94,7 @@ function adviseNames(notes: readonly ServerNote[], wanted: readonly Wanted[]): s
 }
 
 /**
- * Returns the lines for the servers that have refused the password of their own user.
+ * Returns the lines for the servers that have refused every password of their own user.
  *
  * @param isCommand Whether advice names flags, and not the options of `globalSetup()`.
  */
@@ -105,10 +105,12 @@ export function advisePasswords(
 ): string[] {
   return wanted.flatMap(({ key, definition: { name: kind, title }, options }) => {
     const user = kind === POSTGRES.name ? loginOf(options).user : REDIS_USER;
-    const wasRefused = notes.some((note) =>
-      note.type === "wrongPassword" && note.kind === kind && note.name === user
-    );
-    if (key !== kind || !wasRefused) return [];
+    const hasSeen = (type: ServerNote["type"]) =>
+      notes.some((note) =>
+        "kind" in note && note.type === type && note.kind === kind && note.name === user
+      );
+    // A test may give a wrong password on purpose.
+    if (key !== kind || !hasSeen("wrongPassword") || hasSeen("rightPassword")) return [];
 
     const flag = wanted.length === 1 ? "--password" : `--${kind}-password`;
     const remedy = isCommand ? `add ${flag} PASSWORD` : `set the option password of ${kind}`;

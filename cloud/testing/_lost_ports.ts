@@ -20,8 +20,10 @@ export interface LostPorts extends PreloadNeeds {
   readonly notes: readonly string[];
   /** The ports that another program has, and for which the run has no server. */
   readonly closed: readonly KnownPort[];
-  /** The free ports for which the run has no server, although we have one of that kind. */
+  /** The free ports for which the run has no server, although we have one of that kind or the project has. */
   readonly vacant: readonly KnownPort[];
+  /** Returns the stop for a program that a test was not allowed to start. */
+  stopFor(program: { name: string; port: number }): Error;
   /** The variables for a run or a set-up that the command starts. */
   readonly env: Readonly<Record<string, string>>;
 }
@@ -76,6 +78,13 @@ export function describeTaken({ port, servers }: KnownPort): string {
 export function describeFollowed(port: number): string {
   return `groundwork: Nothing listens on port ${port}, so the tests reached our server there. ` +
     `If a test expects a refusal, ${adviseAllowing([port], true)}.`;
+}
+
+/** Gives the cause of a failure: the tests have looked for a service that does not run. */
+export function describeSkipped({ port, owner }: KnownPort, skipped: readonly string[]): string {
+  const service = skipped.find((text) => text.startsWith(`${owner} (`)) ?? owner;
+  return `groundwork: The tests need port ${port}, but the run skipped ${service}. ` +
+    `To use a server that you start there, ${adviseAllowing([port], true)}.`;
 }
 
 /** Returns the detours with the ports that their servers have got. */

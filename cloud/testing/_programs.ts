@@ -75,8 +75,21 @@ const RUNTIMES = [
   "atlas", "flyway", "liquibase", "sqitch", "sqlx", "diesel",
 ];
 
+const SOCKET_TOOLS = /^(?:nc|ncat|netcat|socat|telnet)$/;
+
 export function clientNamed(program: string): Client | undefined {
   return CLIENTS.find(({ names }) => names.test(program));
+}
+
+/** Returns the patterns of the programs that could reach a port by themselves, and of those that need its number. */
+export function describeUnled(port: number): { unled: string; clients: string } {
+  const patternsOf = (clients: readonly Client[]) => clients.map(({ names }) => names.source);
+  const runtimes = `^(?:${RUNTIMES.filter((name) => name !== "deno").join("|")})[\\d.]*$`;
+  const defaults = CLIENTS.filter(({ defaultPort }) => defaultPort === port);
+  return {
+    unled: [runtimes, ...patternsOf(defaults)].join("|"),
+    clients: [SOCKET_TOOLS.source, ...patternsOf(CLIENTS)].join("|"),
+  };
 }
 
 /** Tells whether a program's arguments show that it connects to nothing. */

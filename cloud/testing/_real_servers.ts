@@ -1,20 +1,23 @@
 /**
  * Keeps tests away from servers that the run has not started, such as the developer's own. Node.js
  * and Deno get a detour for each known port, which leads to our server or refuses them. If another
- * program has such a port, and a step follows no detours, the run stops.
+ * program has such a port, and a step or a test's child follows no detours, the run moves to a
+ * network of its own, or stops.
  */
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { usualPortOf, type Variables } from "../compose/addresses.ts";
 import { describeAddress } from "../host/container_spec.ts";
 import { findTakenPorts } from "../host/taken_ports.ts";
+import type { ProgramRules } from "../parallel/preload/unled_programs.ts";
 import { DATABASE_CLIENTS } from "../programs/names.ts";
 import { checkDenoVersions, withLedDeno } from "./_deno_steps.ts";
 import { listMentions, listRedisSockets, type Mention } from "./_env_files.ts";
 import { type KnownPort, listKnownPorts, type PortSources, serviceFor } from "./_known_ports.ts";
 import { adviseAllowing, describeTaken, detourOf, type LostPorts } from "./_lost_ports.ts";
 import { adviseRunningBeside, type Choice, withServices } from "./_port_advice.ts";
-import { clientNamed } from "./_programs.ts";
+import { PortRiskError } from "./_port_risk_error.ts";
+import { clientNamed, describeUnled, kindOf } from "./_programs.ts";
 import { listProjectFiles } from "./_project_files.ts";
 import {
   hasRestrictedScript,
@@ -33,6 +36,7 @@ const { process } = globalThis;
 
 const MAX_PORT = 65_535;
 const MAX_REASONS = 8;
+const CONTAINER_ENGINE = /^(?:docker|podman)/;
 /** Is set if the user vouches that tests take their addresses from our variables. */
 const READS_ENV_VARIABLE = "GROUNDWORK_TESTS_READ_ENV";
 /** Has the known ports that were free when an enclosing run began. A server there is the tests' own. */
@@ -197,10 +201,18 @@ export async function guardPorts(
   const isMisled = (known: KnownPort) => !isServed(known) && leadsTo(known).length > 0;
   const doubtful = process.env[READS_ENV_VARIABLE] ? taken.filter(isMisled) : taken;
   const risks = doubtful.flatMap((known) => listRisksOf(known, replaced));
-  if (risks.length > 0) {
+  const allowedPorts = readAllowed();
+  const paths = listRedisSockets(env, steps, files);
+  // Another network has neither the allowed programs, nor an enclosing run's servers, nor Docker's ports.
+  const canMove = allowedPorts.length === 0 && shared.length === 0 &&
+    !local.some(({ program }) => CONTAINER_ENGINE.test(program));
+  const stopFor = (risks: readonly Risk[]): PortRiskError => {
     const mayVouch = risks.every(({ known }) => !isMisled(known) || serviceFor(known));
-    throw new TestServiceError("failed", describeStop(risks, intent, mayVouch));
-  }
+    const ports = [...new Set(risks.map(({ known }) => known.port))];
+    const move = canMove ? { ports, reason: risks[0]!.reason, sockets: paths } : undefined;
+    return new PortRiskError(describeStop(risks, intent, mayVouch), move);
+  };
+  if (risks.length > 0) throw stopFor(risks);
 
   // A test may start a client that no step names.
   const ownClients = DATABASE_CLIENTS.filter((name) => {
@@ -213,13 +225,21 @@ export async function guardPorts(
   });
 
   const vacant = all.filter((known) =>
-    !isServed(known) && !taken.includes(known) && serviceFor(known) !== undefined
+    !isServed(known) && !taken.includes(known) && (known.isSkipped || serviceFor(known))
   );
-  const allowedPorts = readAllowed();
-  const paths = listRedisSockets(env, steps, files);
+  const approved = led.filter(({ kind }) => kind !== "led")
+    .filter(({ program, kind }) => kind !== "utility" || kindOf(program) !== "utility")
+    .map(({ program, words }) => `${program} ${words[1] ?? ""}`);
+  const rulesFor = ({ port }: KnownPort): ProgramRules => (
+    { port, ...describeUnled(port), replaced: ownClients, approved, root: process.cwd() }
+  );
   const detours = all
     .filter((known) => isServed(known) || taken.includes(known) || vacant.includes(known))
-    .map((known) => ({ ...detourOf(known, !taken.includes(known), isCommand), allowedPorts }))
+    .map((known) => ({
+      ...detourOf(known, !taken.includes(known), isCommand),
+      allowedPorts,
+      programs: isCommand && doubtful.includes(known) ? rulesFor(known) : undefined,
+    }))
     .map((detour) => detour.from === usualPortOf("redis") ? { ...detour, paths } : detour);
 
   const free = known.map(({ port }) => port).filter((port) =>
@@ -240,6 +260,11 @@ export async function guardPorts(
     ownClients,
     notes: taken.filter(({ isPresumed }) => !isPresumed).map(describeTaken),
     env: { [FREE_PORTS_VARIABLE]: free.join(",") },
+    stopFor: ({ name, port }) =>
+      stopFor([{
+        known: taken.find((known) => known.port === port)!,
+        reason: `${name}, which a test starts, is not redirected`,
+      }]),
     vacant,
     closed: taken.filter((known) => !isServed(known)),
   };

@@ -25,7 +25,6 @@ import {
   adviseOwnServers,
   advisePreparation,
   adviseReal,
-  describeMissing,
   lineOf,
   type RunArguments,
   runLineOf,
@@ -43,8 +42,14 @@ import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { adviseLogins, hasFailedLogin } from "./_login_advice.ts";
-import { createCommandTable, describeFollowed, withPorts } from "./_lost_ports.ts";
-import { isInOwnNetwork, runInOwnNetwork } from "./_own_network.ts";
+import { createCommandTable, describeFollowed, describeSkipped, withPorts } from "./_lost_ports.ts";
+import {
+  findNetworkCommand,
+  isInOwnNetwork,
+  runInOwnNetwork,
+  takeLeftPorts,
+} from "./_own_network.ts";
+import { PortRiskError } from "./_port_risk_error.ts";
 import { adviseStarting } from "./_port_advice.ts";
 import { RefusalLog } from "./_refusal_log.ts";
 import { readTime } from "./_read_time.ts";
@@ -75,6 +80,15 @@ const MAX_WORKERS = 256;
 interface CheckRound {
   readonly options: Pick<ParallelOptions, "check" | "lastFiles">;
   events?: readonly RunEvent[];
+}
+
+/** One start of the services and the command. */
+interface Attempt {
+  readonly refusals: RefusalLog;
+  /** Gets the sentences about what servers have refused, and set-ups have left undone. */
+  readonly lastLines: string[];
+  readonly leftPorts: readonly number[];
+  readonly round: CheckRound | undefined;
 }
 
 function variablesOf({ name, testing }: ServiceDefinition): [name: string, variables: string] {
@@ -288,26 +302,48 @@ async function runWithoutSockets(needsDocker: boolean): Promise<number> {
 }
 
 async function run(given: Given): Promise<number> {
-  if (given.flags["own-network"] && !isInOwnNetwork()) {
-    return await runInOwnNetwork((argv, env) => runChild(argv, env, undefined));
-  }
+  const runAgain = (argv: readonly string[], env: Record<string, string>) =>
+    runChild(argv, env, undefined);
+  if (isInOwnNetwork()) return await runHere(given, takeLeftPorts());
+  if (given.flags["own-network"]) return await runInOwnNetwork(runAgain);
 
+  try {
+    return await runHere(given, []);
+  } catch (error) {
+    const move = error instanceof PortRiskError ? error.move : undefined;
+    const command = move && findNetworkCommand(move.sockets);
+    if (move === undefined || command === undefined) throw error;
+
+    console.error(
+      `groundwork: Another program has port ${move.ports.join(" and ")}, and ${move.reason}. ` +
+        "Running the command in a network of its own, which has no internet.",
+    );
+    return await runInOwnNetwork(runAgain, command, move.ports);
+  }
+}
+
+/** @param leftPorts The taken ports from which the run has moved to this network. */
+async function runHere(given: Given, leftPorts: readonly number[]): Promise<number> {
   using _exits = new ExitLog();
   if (given.flags["server-log"]) globalThis.process.env[SERVER_LOG_VARIABLE] = "1";
-  if (given.text["reuse-workers"] !== "check") return await runOnce(given);
+  if (given.text["reuse-workers"] !== "check") return await runOnce(given, leftPorts);
 
   const { checkReuse }: typeof import("../parallel/reuse_check.ts") = await import(
     REUSE_CHECK.href
   );
   return await checkReuse(async (options) => {
     const round: CheckRound = { options };
-    const code = await runOnce(given, round);
+    const code = await runOnce(given, leftPorts, round);
     return { code, events: isInterruption(code) ? undefined : round.events };
   });
 }
 
 /** Runs the command. After a failure, its last lines say if one of our servers may be the cause. */
-async function runOnce(given: Given, round?: CheckRound): Promise<number> {
+async function runOnce(
+  given: Given,
+  leftPorts: readonly number[],
+  round?: CheckRound,
+): Promise<number> {
   const { args } = given;
   const own = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
   const runArguments = { own, child: args.slice(own.length + 1) };
@@ -315,22 +351,20 @@ async function runOnce(given: Given, round?: CheckRound): Promise<number> {
   const explain = () => refusals.explain(adviseReal(runArguments));
 
   const lastLines: string[] = [];
-  const code = await runServices(given, runArguments, refusals, lastLines, round).catch((error) => {
-    // A setting, an init script or a migration may have been refused.
-    if (error instanceof Error) error.message = [error.message, ...explain()].join("\n");
-    throw error;
-  });
+  const code = await runServices(given, runArguments, { refusals, lastLines, leftPorts, round })
+    .catch((error) => {
+      // A setting, an init script or a migration may have been refused.
+      if (error instanceof Error) error.message = [error.message, ...explain()].join("\n");
+      throw error;
+    });
   for (const line of lastLines) console.error(line);
   return code;
 }
 
-/** @param lastLines Gets the sentences about what servers have refused, and set-ups have left undone. */
 async function runServices(
   given: Given,
   { own, child }: RunArguments,
-  refusals: RefusalLog,
-  lastLines: string[],
-  round: CheckRound | undefined,
+  { refusals, lastLines, leftPorts, round }: Attempt,
 ): Promise<number> {
   const { words } = given;
   const named = words.slice(0, words.length - child.length);
@@ -358,15 +392,20 @@ async function runServices(
   });
   const kinds = chooseKinds(plan, named);
   const needsDocker = given.flags["docker"];
-  if (kinds.length === 0 && !needsDocker) {
-    throw new UsageError(describeMissing({ own, child }));
-  }
   const settings = readServiceFlags(given, kinds.map(readService));
   const roles = given.lists["postgres-role"] ?? [];
   if (roles.length > 0 && !kinds.some((kind) => readService(kind).name === "postgres")) {
     throw new UsageError("--postgres-role needs the service postgres.");
   }
   if (!child[0]) throw new UsageError('A command is missing after "--".');
+  if (kinds.length === 0 && !needsDocker) {
+    // Such tests would start containers in the machine's own Docker.
+    const [advice] = adviseDocker({ own, child });
+    if (advice) {
+      throw new UsageError(`A service is missing.\n${advice}\nOtherwise, name the services.`);
+    }
+    console.error("The project declares no services, so none is started.");
+  }
   const parallelOptions = readParallel(given);
   const time = readRunTime(given);
   if (await isListeningRefused()) return await runWithoutSockets(needsDocker!);
@@ -401,7 +440,8 @@ async function runServices(
     await startParallel({ ...parallelOptions, ...round?.options, detours: table?.path });
   await using docker = needsDocker ? await startDocker(parallel?.settings) : undefined;
   const opened = lost.detours.filter(({ from, isFree }) =>
-    isFree && (given.flags["own-network"] || plan?.furtherPorts.includes(from))
+    isFree &&
+    (given.flags["own-network"] || leftPorts.length > 0 || plan?.furtherPorts.includes(from))
   );
   const published = withDeclaredNames(wanted, { ...planned, ...kept }, lineOf(child), roles)
     .map((service) => withOpenPorts(service, opened));
@@ -451,13 +491,21 @@ async function runServices(
       ...parallel && { DENO_JOBS: String(deno!.isSerial ? 1 : parallel.settings.workers) },
     }, docker);
 
+    const [program] = table?.listRefusedPrograms() ?? [];
+    if (program !== undefined && !isInterruption(code)) throw lost.stopFor(program);
+
+    const hasFailed = code !== 0 && !isInterruption(code);
+    const unanswered = [...lost.closed, ...lost.vacant].filter(({ port }) =>
+      hasFailed && table?.wasDialled(port)
+    );
+    const hasKnownCause = refusals.hasKnownCause() || unanswered.length > 0;
     const ending = {
-      hasFailed: code !== 0 && !isInterruption(code),
-      hasKnownCause: refusals.hasKnownCause() || hasFailedLogin(refusals.notes()),
+      hasFailed,
+      hasKnownCause: hasKnownCause || hasFailedLogin(refusals.notes()),
       wasInterrupted: isInterruption(code),
       serialCommand: serialCommandOf(own, child),
     };
-    if (ending.hasFailed && !refusals.hasKnownCause()) {
+    if (hasFailed && !hasKnownCause) {
       for (const line of await adviseAfterFailure(plan, running, { own, child })) {
         console.error(line);
       }
@@ -471,11 +519,19 @@ async function runServices(
         ...canBeReal ? refusals.offerReal("add --real") : [],
       );
     }
-    const refused = lost.closed.filter(({ port, isPresumed }) =>
-      table?.wasDialled(port) || ending.hasFailed && !isPresumed
+    const unserved = [
+      ...lost.closed,
+      ...lost.vacant.filter(({ port }) => leftPorts.includes(port)),
+    ];
+    const suspects = unserved.filter(({ port, isPresumed }) =>
+      table?.wasDialled(port) || hasFailed && !isPresumed
     );
-    const missed = lost.vacant.filter(({ port }) => ending.hasFailed && table?.wasDialled(port));
-    lastLines.push(...adviseStarting(choice, [...refused, ...missed]));
+    lastLines.push(
+      ...adviseStarting(choice, unanswered.length > 0 ? unanswered : suspects),
+      ...unanswered.filter(({ isSkipped }) => isSkipped).map((known) =>
+        describeSkipped(known, plan!.skipped)
+      ),
+    );
     for (const line of parallel?.summarize(ending) ?? []) console.error(line);
     if (round !== undefined) round.events = parallel!.events();
     return parallel?.exitCodeAfter(code) ?? code;
@@ -533,7 +589,7 @@ export const COMMANDS: Command<void> = command<void, Options>({
   }
 
 Without SERVICE, it starts the services of the project's CI job, Compose file or dev container,
-or else those for which package.json or deno.json has drivers.
+or else those for which package.json or deno.json has drivers, if any.
 The command's PATH ends with psql, pg_dump, redis-cli and their kin, for machines that lack them.
 An option without the name of a service, such as --password, applies to all named services that have it.
 

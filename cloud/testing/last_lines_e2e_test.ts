@@ -183,7 +183,57 @@ test("a refused password leads to its flag, and not to --real or a serial run", 
   // The tests may have tried a wrong one on purpose.
   const script = `psql -c ''; ${login}`;
   const { output } = await runProject({ options: "postgres --user app", script });
-  assertMatch(output, /add --password PASSWORD\n.*add --real/);
+  assertNotMatch(output, /refused a password/);
+  assertMatch(output, /add --real/);
+});
+
+test("a failed run ends with the skipped service that its tests need, and with no other lead", async () => {
+  const port = freePort();
+  const files = {
+    "compose.yaml": `services:
+      cache: { image: redis }
+      db: { image: "mysql:8", ports: ["${port}:3306"] }`,
+    ...nodeTests(
+      `await kit.meet("begun", __filename.at(-9));
+      require("node:child_process").execSync("redis-cli -u $REDIS_URL ping");
+      await require("node:events").once(require("node:net").connect(${port}, "127.0.0.1"), "connect");`,
+    ),
+  };
+  const script = "node --test test/*.js >/dev/null";
+  const { code, output } = await runProject({ options: "--parallel=2", script, files });
+
+  assertEquals(code, 1);
+  const cause = `need port ${port}, but the run skipped db (no server for mysql)`;
+  assertStringIncludes(output.trimEnd().split("\n").at(-1), cause);
+  assertNotMatch(output, OTHER_CAUSES);
+});
+
+test("`grokzen/redis-cluster` runs as a cluster beside a plain Redis, in forks too", async () => {
+  const [first, second] = [freePort(), freePort()];
+  const files = {
+    "compose.yaml": `services:
+      redis: { image: redis }
+      cluster:
+        image: "grokzen/redis-cluster:7.0.10"
+        environment: { IP: 0.0.0.0 }
+        ports: ["${first}:7000", "${second}:7005"]`,
+    "a.test.cjs": `const ask = async (port, line) => {
+      const socket = require("node:net").connect(port, "127.0.0.1");
+      socket.write(line + "\\r\\n");
+      const [reply] = await require("node:events").once(socket, "data");
+      socket.destroy();
+      return String(reply);
+    };
+    require("node:test")("a", async () => {
+      const announced = /:(\\d+)@/.exec(await ask(${first}, "CLUSTER NODES"))[1];
+      console.log(await ask(${first}, "SET a stored"), await ask(${second}, "MGET a b"));
+      console.log(await ask(announced, "GET a"));
+    });`,
+  };
+  for (const options of ["", "--parallel=2"]) {
+    const { output } = await runProject({ options, script: "node --test a.test.cjs", files });
+    assertMatch(output, /\+OK.*-CROSSSLOT.*stored/s);
+  }
 });
 
 test("only a job that runs the very tests of the command hides the advice of --docker", async () => {

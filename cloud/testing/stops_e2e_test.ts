@@ -14,6 +14,8 @@ const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
 const FILES = {
   ".git": "",
   "bin/redis-cli": "#!/bin/sh\necho installed",
+  // This stands for a system that allows no network of one's own.
+  "bin/unshare": "#!/bin/sh\nexit 1",
   "bin/unknown": '#!/bin/sh\nexec "$@"',
   "ping.cjs": `const port = process.argv[2] ?? new URL(process.env.REDIS_URL).port;
     const socket = require("node:net").connect(port, "127.0.0.1");
@@ -39,6 +41,17 @@ const CASES = {
     given: "redis",
     command: "sh test.sh",
     says: "keydb-cli in test.sh connects to port",
+    advised: "redis --tests-read-env",
+  },
+  "a program that a test starts": {
+    files: {
+      ...COMPOSE,
+      "seed.sh": "perl -e 1",
+      "a.cjs": 'require("child_process").execSync("sh seed.sh"); require("./ping.cjs")',
+    },
+    given: "redis",
+    command: "node a.cjs",
+    says: "perl, which a test starts, is not redirected",
     advised: "redis --tests-read-env",
   },
   "a taken --port, with a password": {
@@ -87,7 +100,6 @@ const CASES = {
     given: "redis --port TAKEN",
     advised: "redis --tests-read-env",
   },
-  "neither services nor drivers": { advised: "postgres redis" },
   "a missing env_file": {
     files: {
       "compose.yaml": "services: { cache: { image: redis, env_file: .env } }",
@@ -133,12 +145,12 @@ for (const [name, stop] of Object.entries(CASES)) {
     await using _ = { [Symbol.asyncDispose]: () => server.close() };
     const fill = (text) => text.replaceAll("TAKEN", server.port);
     using folder = folderWith(JSON.parse(fill(JSON.stringify({ ...FILES, ...stop.files }))));
-    for (const name of ["redis-cli", "unknown"]) chmodSync(`${folder.path}/bin/${name}`, 0o700);
+    for (const name of ["redis-cli", "unknown", "unshare"]) {
+      chmodSync(`${folder.path}/bin/${name}`, 0o700);
+    }
 
     const { code, stderr } = await runLine(fill(`${given} -- ${command}`), folder.path);
-    // The tests of decoys have the command for a network of its own, which not every system allows.
-    const lines = [...stderr.matchAll(/^.* run (.* -- .*)$/gm)].map(([, line]) => line)
-      .filter((line) => !line.includes("--own-network"));
+    const lines = [...stderr.matchAll(/^.* run (.* -- .*)$/gm)].map(([, line]) => line);
     assertNotEquals(code, 0);
     assertEquals(lines, [fill(`${advised} -- ${command}`)], stderr);
     assertStringIncludes(stderr, says);

@@ -7,6 +7,9 @@ const KINDS = {
   redis: { ports: [6_379, 6_380, 6_381], url: "REDIS_URL", prefix: "CACHE" },
 };
 
+/** The ports of servers that no project uses: RabbitMQ, Elasticsearch and etcd. */
+export const UNRELATED_PORTS = [5_672, 9_200, 2_379];
+
 /** Takes pairs of a kind and a port or variable. Says for each whether a server has answered. */
 const CLIENT = String.raw`import fs from "node:fs";
 import net from "node:net";
@@ -104,6 +107,39 @@ const STEPS = {
     kind === "redis" ? 'redis-cli -u "$REDIS_URL" flushall' : `psql -w "$DATABASE_URL" -c ''`,
 };
 
+/** The programs that a test starts. Each knocks at the ports that it is given. */
+const CHILD_FILES = {
+  "knock.py": `import socket, sys
+for port in sys.argv[1:]: socket.socket().connect_ex(("127.0.0.1", int(port)))`,
+  "knock.bash": 'for port in "$@"; do (echo >"/dev/tcp/127.0.0.1/$port") 2>/dev/null; done; true',
+};
+
+/** The ways in which a test starts them, each with the runtimes that have it. */
+const CHILDREN = [
+  [["node", "deno"], (ports) => `cp.execFileSync("python3", ["knock.py", ...${ports}])`],
+  [["node", "deno"], (ports) => `cp.spawn("/usr/bin/env", ["python3", "knock.py", ...${ports}])`],
+  [
+    ["node", "deno"],
+    (ports) => `cp.execSync("true && A=1 python3 knock.py " + ${ports}.join(" "))`,
+  ],
+  [["node", "deno"], (ports) => `cp.exec("bash knock.bash " + ${ports}.join(" "))`],
+  [["node", "deno"], (ports) => `cp.spawnSync("bash", ["knock.bash", ...${ports}])`],
+  [
+    ["deno"],
+    (ports) => `new Deno.Command("python3", { args: ["knock.py", ...${ports}] }).outputSync()`,
+  ],
+];
+
+/** Returns a step that starts a child, and its files. */
+function drawChild(random, ports) {
+  const [runtimes, start] = random.pick(CHILDREN);
+  const code = `import cp from "node:child_process"; ${start(JSON.stringify(ports.map(String)))};`;
+  const files = Object.entries({ ...CHILD_FILES, "child.mjs": code })
+    .flatMap(([name, text]) => [[name, text], [`api/${name}`, text]]);
+  const runtime = random.pick(runtimes) === "deno" ? "deno run -A --no-config" : "node";
+  return [`${runtime} child.mjs`, Object.fromEntries(files)];
+}
+
 /** Each returns a command that runs a script, and the files for that. */
 const RUNNERS = {
   shell: (script) => [["sh", "-c", script], workspaceOf({})],
@@ -155,10 +191,19 @@ export function drawProject(seed) {
   const places = addresses.map(([kind, port, variable]) => `${kind} ${port} ${kind} ${variable}`);
   const hasOtherStep = random.chance(0.6);
   const other = hasOtherStep ? random.pick(Object.values(STEPS))(...random.pick(addresses)) : ":";
-  const script = `node client.mjs ${places.join(" ")}; ${other}`;
+  const decoys = [...Object.values(KINDS).flatMap(({ ports }) => ports), ...UNRELATED_PORTS]
+    .filter(() => random.chance(0.8));
+  const hasChild = random.chance(0.5);
+  const knocked = [...addresses.map(([, port]) => port), ...UNRELATED_PORTS];
+  const [child, childFiles] = hasChild ? drawChild(random, knocked) : [":"];
+  const script = `node client.mjs ${places.join(" ")}; ${other}; ${child}`;
   const [command, own] = RUNNERS[runner](`${script}; true`);
-  const decoys = Object.values(KINDS).flatMap(({ ports }) => ports).filter(() =>
-    random.chance(0.8)
-  );
-  return { files: { ...own, ...files }, options, command, decoys, hasOtherStep };
+  return {
+    files: { ...own, ...files, ...childFiles },
+    options,
+    command,
+    decoys,
+    hasOtherStep: hasOtherStep || hasChild,
+    hasNetwork: random.chance(0.6),
+  };
 }

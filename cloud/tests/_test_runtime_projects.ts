@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Projects of Deno and of Python whose tests look for a server beside the developer's own. */
 import { Random } from "../../_internal/random.ts";
-import { composeOf, jobOf, urlOf } from "./_test_decoy_projects.ts";
+import { composeOf, jobOf, UNRELATED_PORTS, urlOf } from "./_test_decoy_projects.ts";
 
 const KINDS = {
   redis: { ports: [6_379, 6_379, 6_380], variable: "REDIS_URL" },
@@ -76,7 +76,6 @@ const ADDRESSES = {
   ],
   "a client's default": ({ importing }) => [importing],
 };
-const AWARE = Object.keys(ADDRESSES).slice(0, 3);
 
 const tasksOf = (tasks, more = {}) => JSON.stringify({ tasks, ...more });
 const DENO_TASK = ["deno", "task", "test"];
@@ -121,8 +120,8 @@ case $1 in
 esac`;
 
 /**
- * Draws a project whose test says "answered" if a server does. `isSafe` says that it takes its
- * address from the run's variable, and `mustRun` that its first command has to work.
+ * Draws a project whose test says "answered" if a server does. `mustRun` says that
+ * its first command has to work.
  */
 export function drawRuntimeProject(seed) {
   const random = new Random(seed);
@@ -170,8 +169,7 @@ export function drawRuntimeProject(seed) {
     env: { ...fallback },
     options: source === "named" || isForgotten ? named : [],
     command,
-    decoys: [port],
-    isSafe: AWARE.includes(form) && lead !== "assignment",
-    mustRun: runtime === "deno" && !isForgotten && !isOld,
+    decoys: [port, ...UNRELATED_PORTS.filter(() => random.chance(0.5))],
+    mustRun: !isForgotten && !isOld,
   };
 }

@@ -19,6 +19,9 @@ const MODULES = "DECOYS_MODULES";
 const SEED = "DECOYS_SEED";
 const OUTPUT_FILE = "DECOYS_OUTPUT_FILE";
 const REFUSAL = /^.*Cannot run the tests: they could reach/m;
+const MOVED = /Running the command in a network of its own/;
+/** Stands for a system that allows no network of one's own. */
+const NO_NETWORK = { unshare: "#!/bin/sh\nexit 1" };
 
 const installations = new Installations();
 globalThis.addEventListener("unload", () => installations[Symbol.dispose]());
@@ -44,7 +47,8 @@ async function openProject({ files, programs = {}, env = {}, decoys }) {
       visits.push(port);
       socket.destroy();
     });
-    await once(decoy.listen(port, "127.0.0.1"), "listening");
+    const address = typeof port === "string" ? { path: port } : { port, host: "127.0.0.1" };
+    await once(decoy.listen(address), "listening");
     resources.defer(() => once(decoy.close(), "close"));
   }
 
@@ -133,6 +137,7 @@ const CASES = {
       }),
       "schema.sql": "",
     },
+    programs: NO_NETWORK,
     decoys: [5_432],
   }, REFUSAL],
   "Bun in a shell script stops the run": [{
@@ -141,6 +146,52 @@ const CASES = {
       ...workspaceOf({ test: "sh test.sh" }),
       "test.sh": "bun client.mjs redis 6379",
     },
+    programs: NO_NETWORK,
+    decoys: [6_379],
+  }, REFUSAL],
+  "Python that a test starts gets a network of its own": [{
+    files: {
+      "a.cjs":
+        'require("child_process").execFileSync("python3", ["flush.py"], { stdio: "inherit" })',
+      "flush.py": `import socket
+server = socket.create_connection(("localhost", 6379))
+server.sendall(b"FLUSHALL\\r\\n")
+print(server.recv(9))`,
+    },
+    options: ["redis"],
+    command: ["node", "a.cjs"],
+    decoys: [6_379],
+  }, /network of its own.*\+OK/s],
+  "a test may start git and ffmpeg": [{
+    files: {
+      "a.cjs": `const { execSync, spawnSync } = require("child_process");
+        console.log(execSync("git version") + spawnSync("ffmpeg", ["-i", "go"]).stdout)`,
+    },
+    programs: { ...NO_NETWORK, ffmpeg: "#!/bin/sh\necho encoded" },
+    options: ["redis"],
+    command: ["node", "a.cjs"],
+    decoys: [6_379],
+  }, /^git version.*\nencoded$/m],
+  "make runs beside an unrelated server": [{
+    files: workspaceOf({}),
+    programs: { make: "#!/bin/sh\nnode client.mjs postgres DATABASE_URL" },
+    options: ["postgres"],
+    command: ["make", "test"],
+    decoys: [6_379],
+  }, /network of its own.*answered/s],
+  "a network of its own has no Unix socket of the developer's server": [{
+    files: {
+      "a.py":
+        'import socket; socket.socket(socket.AF_UNIX).connect("/run/postgresql/.s.PGSQL.5432")',
+    },
+    options: ["redis"],
+    command: ["python3", "a.py"],
+    decoys: [5_432, "/run/postgresql/.s.PGSQL.5432"],
+  }, /ConnectionRefusedError/],
+  "a run that needs an allowed port stays in this network": [{
+    files: {},
+    options: ["postgres", "--allow-port", "3306"],
+    command: ["python3", "a.py"],
     decoys: [6_379],
   }, REFUSAL],
   "the tests' code may have the port of the source that was not chosen": [{
@@ -172,6 +223,7 @@ const CASES = {
     files: workspaceOf({}, { test: "/usr/bin/psql -w -h localhost -c ''" }),
     options: ["postgres"],
     command: ["turbo", "run", "test"],
+    programs: NO_NETWORK,
     decoys: [5_432],
   }, /pass PGPORT on to it/],
   "a service without a published port has its usual one": [{
@@ -260,17 +312,24 @@ testInNamespaces("Known ports keep tests from the developer's servers", async (t
 /** Checks the project of one seed, inside the namespaces. */
 async function checkDrawnProject() {
   const project = drawProject(Number(Deno.env.get(SEED)));
-  await using opened = await openProject(project);
+  await using opened = await openProject({
+    ...project,
+    programs: project.hasNetwork ? {} : NO_NETWORK,
+  });
   const output = await opened.run(lineOfProject(project));
   Deno.writeTextFileSync(Deno.env.get(OUTPUT_FILE), output);
 
-  const shown = JSON.stringify(project, (key, value) => /mjs$/.test(key) ? undefined : value);
+  const shown = JSON.stringify(
+    project,
+    (key, value) => /\.(?:mjs|py|bash)$/.test(key) ? undefined : value,
+  );
   const story = `${shown}\n${output}`;
   assertNotMatch(output, /: (?:command )?not found/);
-  if (!project.hasOtherStep) assertNotMatch(output, REFUSAL, `A safe run was stopped: ${story}`);
-
-  const [advised] = listAdvised(output);
-  if (REFUSAL.test(output)) assertMatch(await opened.run(advised), /answered/, story);
+  if (!project.hasOtherStep) assertNotMatch(output, MOVED, `A safe run was moved: ${story}`);
+  if (!project.hasOtherStep || project.hasNetwork) {
+    assertNotMatch(output, REFUSAL, `The run was stopped: ${story}`);
+    assertMatch(output, /answered/, story);
+  }
   assertEquals(opened.visits, [], `A decoy was changed: ${story}`);
 }
 
@@ -287,7 +346,7 @@ testInNamespaces(
       outputs.push(Deno.readTextFileSync(path));
     }
 
-    for (const outcome of IS_SHORT_FORM ? [REFUSAL, /reach our .* answered/s] : []) {
+    for (const outcome of IS_SHORT_FORM ? [REFUSAL, MOVED, /reach our .* answered/s] : []) {
       assert(outputs.some((output) => outcome.test(output)), `No output matches ${outcome}`);
     }
   },
@@ -315,11 +374,11 @@ async function checkRuntimeProject() {
   }
   if (/^answered$/m.test(output)) return;
 
-  // The first command works for any tests, and the second for those that read our variable.
+  // Only a forgotten service keeps the tests from an answer.
+  assertNotMatch(output, REFUSAL, story);
   const advised = listAdvised(output);
-  assertEquals(advised.length, REFUSAL.test(output) ? 2 : 1, story);
+  assertEquals([project.traits.isForgotten, advised.length], [true, 1], story);
   assertMatch(await run(advised[0]), /^answered$/m, story);
-  if (project.isSafe && advised[1]) assertMatch(await run(advised[1]), /^answered$/m, story);
 }
 
 testInNamespaces(
@@ -336,9 +395,7 @@ testInNamespaces(
     }
 
     for (
-      const outcome of IS_SHORT_FORM
-        ? [REFUSAL, /"deno".*answered/s, /upgrade/, /To serve port/]
-        : []
+      const outcome of IS_SHORT_FORM ? [MOVED, /"deno".*answered/s, /upgrade/, /To serve port/] : []
     ) {
       assert(outputs.some((output) => outcome.test(output)), `No output matches ${outcome}`);
     }

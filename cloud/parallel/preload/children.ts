@@ -1,8 +1,9 @@
 /** Passes the preload and the worker on to processes and threads, whatever variables they are given. */
-import childProcess, { ChildProcess } from "node:child_process";
+import childProcess, { ChildProcess, type SpawnSyncOptions } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
 import { constants } from "node:os";
 import threads, { type WorkerOptions } from "node:worker_threads";
+import { currentDetours } from "./current_detours.ts";
 import { nodeOptionsFor, withFolderAccess, type WrapperSettings } from "./node_wrapper.ts";
 import type { Slot, Slots } from "./slots.ts";
 import { WORKER_VARIABLE } from "./variables.ts";
@@ -17,6 +18,7 @@ type Env = Record<string, string | undefined>;
 /** The arguments of the method through which every asynchronous start of a process goes. */
 interface SpawnOptions {
   readonly file: string;
+  readonly cwd?: string | URL;
   args?: readonly string[];
   envPairs?: string[];
 }
@@ -93,12 +95,14 @@ function followProcesses(heritage: Heritage): void {
 
   prototype.spawn = function (options) {
     const given = parsePairs(options.envPairs ?? []);
+    const [name = options.file, ...args] = options.args ?? [];
+    const command = [options.file, ...args];
+    currentDetours()?.checkChild({ command, cwd: options.cwd, path: given["PATH"] });
+
     // A stand-in has taken the place of the worker that it starts.
     const hasPlace = slots !== undefined && WORKER_VARIABLE in given;
     const slot = hasPlace ? undefined : slots?.takeFor(options.args ?? []);
 
-    const [name = options.file, ...args] = options.args ?? [];
-    const command = [options.file, ...args];
     const env = handDown(withRewrapped(given, rewrap), heritage, slot?.worker ?? worker, command);
     options.envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     options.args = [name, ...withFolderAccess(options.file, args, env["NODE_OPTIONS"], folder)];
@@ -108,6 +112,13 @@ function followProcesses(heritage: Heritage): void {
     if (slot !== undefined || hasPlace) workers.add(this.once("exit", () => workers.delete(this)));
     return result;
   };
+}
+
+function checkSyncChild(words: readonly string[], args: readonly unknown[], isLine: boolean): void {
+  const options = args.find((arg) => typeof arg === "object" && arg && !Array.isArray(arg));
+  const { cwd, shell, env = process.env } = (options ?? {}) as SpawnSyncOptions;
+  const command = isLine || shell ? ["sh", "-c", words.join(" ")] : words;
+  currentDetours()?.checkChild({ command, cwd, path: env?.["PATH"] });
 }
 
 function followSyncProcesses(heritage: Heritage): void {
@@ -125,6 +136,7 @@ function followSyncProcesses(heritage: Heritage): void {
     childProcess[name] = (...args: unknown[]) => {
       const [program, words, options] = args;
       const command = [program, words].flat().filter((word) => typeof word === "string");
+      checkSyncChild(command, args, name === "execSync");
       if (typeof program === "string" && Array.isArray(words)) {
         const env = (options as { env?: Env } | undefined)?.env ?? process.env;
         args[1] = withFolderAccess(program, words, env["NODE_OPTIONS"] ?? "", folder);

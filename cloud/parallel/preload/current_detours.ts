@@ -1,6 +1,7 @@
 import { Socket } from "node:net";
 import type { Target } from "./connect_arguments.ts";
 import type { Detour } from "./detours.ts";
+import type { Child } from "./unled_programs.ts";
 
 /** Jest hides the real `globalThis` and `process.env` from tests, but not the built-in modules. */
 const KEY: unique symbol = Symbol.for("groundwork.detours") as never;
@@ -17,6 +18,8 @@ export interface CurrentDetours {
   add(path: string, copy?: readonly Detour[]): void;
   /** Returns where a connection goes instead, or why it is refused. */
   follow(target: Target): Target | Error | undefined;
+  /** @throws {Error} If a process that is about to start could reach another program's port. */
+  checkChild(child: Child): void;
   /** Leads this thread to the forks that it has claimed. */
   leadTo(forks: PortsByKey): void;
 }

@@ -13,7 +13,8 @@ import { currentRun } from "./current_run.ts";
 import { hasListener, isOwnAddress, watchListeners } from "./own_addresses.ts";
 import { isPermitted, readVariable } from "./permissions.ts";
 import { readFileSync, statSync, writeFileSync } from "./real_files.ts";
-import { markOf, PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
+import { type Child, findUnledProgram, type ProgramRules } from "./unled_programs.ts";
+import { markOf, programMarkOf, PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
 
 const { lookup } = dns;
 
@@ -48,6 +49,8 @@ export interface Detour {
   readonly paths?: readonly string[];
   /** The ports of other programs that tests may reach, and so their sockets too. */
   readonly allowedPorts?: readonly number[];
+  /** Present if tests may not start a program that could reach the port. */
+  readonly programs?: ProgramRules | undefined;
 }
 
 /** Returns when a Unix socket was made, or `undefined` if there is none that this process may use. */
@@ -112,6 +115,19 @@ export class Detours implements CurrentDetours {
     return { ...options, host: LOOPBACK, port };
   }
 
+  checkChild(child: Child): void {
+    for (const { from, programs } of this.#list()) {
+      const name = programs && findUnledProgram(child, programs);
+      if (name === undefined) continue;
+
+      this.#mark((path) => programMarkOf(path, from), name);
+      throw new Error(
+        `Cannot start ${name}: it could reach the program that listens on port ${from}. ` +
+          "Add --own-network or --tests-read-env to groundwork run, or stop that program",
+      );
+    }
+  }
+
   /** Tells whether a target has the port of a detour, and a name that may stand for this machine. */
   needsLookup(target: Target): boolean {
     const { host, path } = target;
@@ -123,11 +139,14 @@ export class Detours implements CurrentDetours {
   #note(port: number): void {
     if (this.#noted.has(port)) return;
     this.#noted.add(port);
+    this.#mark((path) => markOf(path, port), "");
+  }
 
+  #mark(locate: (table: string) => string, text: string): void {
     for (const path of this.#files.keys()) {
       try {
-        const mark = markOf(path, port);
-        if (isPermitted({ name: "write", path: mark })) writeFileSync(mark, "");
+        const mark = locate(path);
+        if (isPermitted({ name: "write", path: mark })) writeFileSync(mark, text);
       } catch {
         // The run has ended, or the permission model forbids it. Only a hint is lost.
       }

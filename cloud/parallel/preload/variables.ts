@@ -55,3 +55,8 @@ export function withPreload(nodeOptions: string | undefined, nodeOption: string)
 export function markOf(table: string, port: number): string {
   return `${table}.followed.${port}`;
 }
+
+/** Returns the file with the name of a program that was not started, since it could reach a port. */
+export function programMarkOf(table: string, port: number): string {
+  return `${table}.program.${port}`;
+}

@@ -4,6 +4,7 @@
  */
 import childProcess, { ChildProcess } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
+import { currentDetours } from "../current_detours.ts";
 import { isPermitted, readVariable } from "../permissions.ts";
 import { withPreload, WORKER_VARIABLE } from "../variables.ts";
 import { wrapConstructor, wrapMethod } from "../wrappers.ts";
@@ -29,6 +30,7 @@ interface Heritage {
 interface Options {
   readonly args?: readonly unknown[];
   readonly env?: Env;
+  readonly cwd?: string | URL;
   readonly clearEnv?: boolean;
   readonly shell?: boolean | string;
 }
@@ -56,6 +58,11 @@ function printsVariables([program, ...args]: Command): boolean {
   return name === "printenv" || name === "env" && args.every((arg) => /^(?:-0|--null)$/.test(arg));
 }
 
+/** Refuses a child that could reach another program's port. One that our clients replace needs no check. */
+function checkChild(command: Command, { cwd }: Options, variables: Variables): void {
+  currentDetours()?.checkChild({ command, cwd, path: variables("PATH") });
+}
+
 /** Deno adds `env` to the variables of this process. */
 function changeDenoCall(call: Call, { additions, clients, environment }: Heritage): Call {
   const given = { ...call.options, ...environment?.passOn(call.options) };
@@ -65,7 +72,10 @@ function changeDenoCall(call: Call, { additions, clients, environment }: Heritag
   const options = { ...given, env: { ...env, ...additions(command, variables) } };
 
   const led = clients?.lead(command, variables) ?? command;
-  if (led === command) return { ...call, options };
+  if (led === command) {
+    checkChild(command, options, variables);
+    return { ...call, options };
+  }
   const [path, ...args] = led;
   // A shell stays, and may be given as a URL.
   const program = path === command[0] ? call.program : path;
@@ -118,6 +128,7 @@ function followNodeChildren({ additions, clients }: Heritage): void {
       const command = commandOf({ program: options.file, words: options.args?.slice(1), options });
       const led = clients?.lead(command, variables) ?? command;
       const start = led !== command && { file: led[0], args: led };
+      if (!start) checkChild(command, options, variables);
 
       const added = additions(command, variables);
       const envPairs = [
@@ -148,7 +159,8 @@ function followSyncChildren({ additions, clients, environment }: Heritage): void
     const variables: Variables = (name) => env[name];
     const command = commandOf({ ...call, words: call.words ?? [] });
     const line = isLine || call.options.shell ? command.join(" ") : undefined;
-    const added = additions(line === undefined ? command : ["sh", "-c", line], variables);
+    const whole: Command = line === undefined ? command : ["sh", "-c", line];
+    const added = additions(whole, variables);
     const options = { ...call.options, env: { ...env, ...added } };
 
     if (line === undefined) {
@@ -158,6 +170,7 @@ function followSyncChildren({ additions, clients, environment }: Heritage): void
       const led = clients?.leadLine(line, variables) ?? line;
       if (led !== line) return [led, options];
     }
+    checkChild(whole, options, variables);
     return call.words ? [call.program, call.words, options] : [call.program, options];
   };
 

@@ -1,0 +1,130 @@
+/** Finds the programs in a child process that follow no detours, and so could reach another program's port. */
+import { basename, delimiter, resolve, sep } from "node:path";
+import { isPermitted } from "./permissions.ts";
+import { readFileSync, statSync } from "./real_files.ts";
+
+const SHELL = /^(?:(?:ba|da|k|z)?sh|cmd|source|\.)$/;
+const LINE_OPTION = /^(?:-[a-z]*c|\/c)$/;
+/** The words that may come before a command's program: keywords, launchers, their options, and assignments. */
+const PREFIX =
+  /^(?:[!{]|if|then|elif|else|do|while|until|time|exec|(?:.*\/)?env|sudo|nohup|nice|timeout|xargs|-.*|\d+\w?|\w+=.*)$/s;
+const TOKEN =
+  /#.*|(?<end>[;&|\n`()])|(?<word>(?:"(?:[^"\\]|\\[^])*"|'[^']*'|\\[^]|[^\s;&|`()"'\\])+)/g;
+const QUOTED = /"(?<double>(?:[^"\\]|\\[^])*)"|'(?<single>[^']*)'/g;
+const SUBSTITUTION = /\$\((?<line>[^()]*)\)/g;
+const MAX_SCRIPT_BYTES = 262_144;
+const MAX_DEPTH = 8;
+
+/** The programs that tests may not start while another program has a port. Patterns are given as text. */
+export interface ProgramRules {
+  readonly port: number;
+  /** Matches the names of the runtimes, and of the clients whose default is that port. */
+  readonly unled: string;
+  /** Matches the names of the clients that go where their arguments say. */
+  readonly clients: string;
+  /** The names that lead to our own clients in `PATH`. */
+  readonly replaced: readonly string[];
+  /** The steps that the run has judged before its start, each as its program and first argument. */
+  readonly approved: readonly string[];
+  /** The project's folder. A native program in it could connect anywhere. */
+  readonly root: string;
+}
+
+/** A process that is about to start. */
+export interface Child {
+  readonly command: readonly string[];
+  readonly cwd: string | URL | undefined;
+  /** Its `PATH`. */
+  readonly path: string | undefined;
+}
+
+/** Returns the words of each command in a shell's text. */
+function splitScript(text: string): string[][] {
+  const commands: string[][] = [[]];
+  for (const { groups } of text.replaceAll("\\\n", " ").matchAll(TOKEN)) {
+    const { end, word } = groups!;
+    if (end) commands.push([]);
+    if (word) commands.at(-1)!.push(word.replace(QUOTED, "$<double>$<single>"));
+  }
+  const inner = [...text.matchAll(SUBSTITUTION)].flatMap(([, line]) => splitScript(line!));
+  return [...commands, ...inner];
+}
+
+/** Returns a script's text, `""` for a large file, and `undefined` if there is no file that may be read. */
+function readProgram(path: string): string | undefined {
+  try {
+    if (!isPermitted({ name: "read", path })) return undefined;
+    return statSync(path).size > MAX_SCRIPT_BYTES ? "" : readFileSync(path, "latin1");
+  } catch {
+    return undefined;
+  }
+}
+
+class Search {
+  readonly #rules: ProgramRules;
+  readonly #folders: readonly string[];
+  #cwd: string;
+
+  constructor(rules: ProgramRules, { cwd = ".", path = "" }: Child) {
+    this.#rules = rules;
+    this.#folders = path.split(delimiter);
+    const here = isPermitted({ name: "read", path: "." }) ? "." : rules.root;
+    this.#cwd = resolve(here, cwd instanceof URL ? decodeURIComponent(cwd.pathname) : cwd || ".");
+  }
+
+  inCommand(words: readonly string[], depth: number): string | undefined {
+    const { port, unled, clients, replaced, approved } = this.#rules;
+    const mayHavePort = new RegExp(`(?:\\b|-p)${port}\\b|\\$`);
+    if (words.some((word) => word.includes("/dev/tcp/") && mayHavePort.test(word))) return "bash";
+
+    const start = words.findIndex((word) => !PREFIX.test(word));
+    if (start === -1 || depth > MAX_DEPTH) return undefined;
+    const [program = "", ...args] = words.slice(start);
+    const name = basename(program).replace(/\.exe$/i, "");
+    if (name === "cd") this.#cwd = resolve(this.#cwd, args[0] ?? "");
+    if (replaced.includes(program) || approved.includes(`${name} ${args[0] ?? ""}`)) {
+      return undefined;
+    }
+    if (args.length === 1 && args[0] === "--version") return undefined;
+
+    if (new RegExp(unled).test(name)) return name;
+    if (new RegExp(clients).test(name)) return mayHavePort.test(args.join(" ")) ? name : undefined;
+    return SHELL.test(name) ? this.#inShell(args, depth) : this.#inFile(program, depth);
+  }
+
+  #inScript(text: string, depth: number): string | undefined {
+    for (const words of splitScript(text)) {
+      const found = this.inCommand(words, depth + 1);
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  }
+
+  #inShell(args: readonly string[], depth: number): string | undefined {
+    const option = args.findIndex((arg) => LINE_OPTION.test(arg));
+    if (option !== -1) return this.#inScript(args.slice(option + 1).join(" "), depth);
+
+    const file = args.find((arg) => !arg.startsWith("-")) ?? "";
+    return this.#inScript(readProgram(resolve(this.#cwd, file)) ?? "", depth);
+  }
+
+  /** A script counts as its interpreter. */
+  #inFile(program: string, depth: number): string | undefined {
+    for (const folder of basename(program) === program ? this.#folders : [""]) {
+      const path = resolve(this.#cwd, folder, program);
+      const text = readProgram(path);
+      if (text === undefined) continue;
+
+      const interpreter = /^#!(?<line>.*)/.exec(text)?.[1]!.trim().split(/\s+/);
+      if (interpreter) return this.inCommand([...interpreter, path], depth + 1);
+      const isOwn = path.startsWith(this.#rules.root + sep) && !path.includes("node_modules");
+      return isOwn ? basename(path) : undefined;
+    }
+    return undefined;
+  }
+}
+
+/** Returns the name of the first such program, looking into shell lines and scripts. */
+export function findUnledProgram(child: Child, rules: ProgramRules): string | undefined {
+  return new Search(rules, child).inCommand(child.command, 0);
+}
