@@ -88,6 +88,7 @@ const ONLY_IN_STACKS: Readonly<Record<string, string>> = {
 const IMAGE_SETTINGS = [
   "tls",
   "requiresTls",
+  "isCluster",
   "hba",
   "superuser",
   "initUser",

@@ -13,6 +13,14 @@ export interface FixedSetting {
   readonly note?: string;
 }
 
+/** A limit below this share of the usual one is low enough for a test to meet it. */
+const LEAST_SHARE = 0.1;
+
+/** Tells whether a limit is so far below the usual one that tests would miss it. */
+export function isTightLimit(given: number, usual: number): boolean {
+  return !(given >= usual * LEAST_SHARE);
+}
+
 /** Returns a table that also stops the start for every setting whose name is not among the harmless ones. */
 export function closed(
   table: readonly FixedSetting[],
@@ -29,8 +37,8 @@ function amountOf(text: string, limit: string): number | undefined {
 }
 
 /**
- * Stops the start for a setting that cannot be honoured, and otherwise notes it or counts it as harmless. A lower
- * limit stops it, as the server would accept what the image refuses. At a higher one, an error names the limit.
+ * Stops the start for a setting that cannot be honoured, and otherwise notes it or counts it as harmless. A tight
+ * limit stops it, as the server would accept what the image refuses. Any other limit gets a note.
  *
  * @param label The setting as its user has written it, if that is not its name.
  */
@@ -50,6 +58,6 @@ export function reportUnread(
 
   const [given = NaN, actual = NaN] = [value, limit].map((text) => amountOf(text, limit));
   if (given === actual) container.ignore(label);
-  else if (given > actual) container.notes.add(`${label} stays at ${limit}`);
-  else container.refuse(`${label}=${value}, which is below ${limit},`);
+  else if (!isTightLimit(given, actual)) container.notes.add(`${label} stays at ${limit}`);
+  else container.refuse(`${label}=${value}, which is far below ${limit},`);
 }

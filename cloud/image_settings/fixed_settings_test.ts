@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { reportUnread } from "./fixed_settings.ts";
 
-Deno.test("`reportUnread()` accepts a limit that holds, notes a higher one, and refuses a lower one", () => {
+Deno.test("`reportUnread()` accepts a limit that holds, notes another one, and refuses a tight one", () => {
   const table = [
     { names: /^size$/, limit: "1kb" },
     { names: /^count$/, limit: "10" },
@@ -15,7 +15,8 @@ Deno.test("`reportUnread()` accepts a limit that holds, notes a higher one, and 
     "size=1024": "ignored size",
     "size=0": "noted size stays at 1kb",
     "count=11": "noted count stays at 10",
-    "count=9": "refused count=9, which is below 10,",
+    "count=9": "noted count stays at 10",
+    "size=100": "refused size=100, which is far below 1kb,",
     "mode=usual": "ignored mode",
     "mode=odd": "refused mode=odd",
     "plugin=a": "noted it has no plugins",

@@ -333,7 +333,10 @@ export class RedisServer implements AsyncDisposable {
     let listeners: Listeners | undefined;
     try {
       listeners = borrowed ? new Listeners() : await listen(engine, options);
-      if (borrowed) listeners.borrow(borrowed);
+      if (borrowed) {
+        listeners.borrow(borrowed);
+        await engine.cluster?.listen(portsOf(listeners), true);
+      }
       loading(() => {
         persistence.open(options.onLoading, options.dataDir !== undefined);
         engine.cluster?.open();

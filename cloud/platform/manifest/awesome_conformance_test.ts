@@ -4,26 +4,19 @@ import { conformanceTest } from "../../../_internal/testing/suites.ts";
 import { Platform } from "../platform.ts";
 import { readCompose } from "./compose.ts";
 
-/** The files that are refused, with the last word of each key that is named. Each of `volumes` lacks `:ro`. */
+/** The files that are refused, with the last word of each key that is named. Each of `volumes` may be written to. */
 const REFUSED = {
   "angular": ["volumes"],
-  "apache-php": ["volumes"],
-  "flask-redis": ["volumes"],
-  "nginx-flask-mongo": ["volumes"],
   "pihole-cloudflared-DoH": ["ipam", "ipv4_address"],
   "plex": ["network_mode"],
-  "prometheus-grafana": ["volumes", "volumes"],
   "react-express-mongodb": ["volumes", "volumes"],
-  "react-express-mysql": ["volumes"],
-  "react-java-mysql": ["volumes"],
-  "react-rust-postgres": ["volumes"],
   "vuejs": ["volumes"],
   "wasmedge-kafka-mysql": ["volumes", "runtime", "platform"],
   "wasmedge-mysql-nginx": ["volumes", "runtime", "platform"],
 };
 
 conformanceTest(
-  "A dry run reads 25 of awesome-compose's 39 files",
+  "A dry run reads 32 of awesome-compose's 39 files",
   { suite: "awesome-compose" },
   async (folder) => {
     await using platform = await Platform.start();
@@ -43,7 +36,7 @@ conformanceTest(
         );
       }
     }
-    assertEquals([read, refused], [25, REFUSED]);
+    assertEquals([read, refused], [32, REFUSED]);
     assertEquals((await platform.status()).apps, []);
   },
 );

@@ -196,8 +196,20 @@ function labelOf(service: string): string {
 
 type Storage = Required<Pick<SourcedDeployment, "volumes" | "mounts" | "binds">>;
 
+/** Tells whether a mounted folder has settings or the service's own source, and no volume inside it for output. */
+function isOnlyRead(service: Field, path: string, target: string): boolean {
+  const targets = service.get("volumes").items().map((item) => readMount(item).target);
+  if (targets.some((other) => other !== target && other.startsWith(posix.join(target, "/")))) {
+    return false;
+  }
+  if (target.startsWith("/etc/")) return true;
+
+  const source = readSource(service);
+  return source.kind === "build" && ["", "src"].includes(relative(source.path, path));
+}
+
 /** A path of the project travels with the release, unless there is nothing in it: then it is meant for data. */
-function readBind(item: Field, service: string, { options }: Project, storage: Storage): void {
+function readBind(item: Field, service: Field, { options }: Project, storage: Storage): void {
   const { source = "", target, mode } = readMount(item);
   const place = { target, ...mode.split(",").includes("ro") && { readOnly: true } };
   const path = hostPath(item, source);
@@ -212,11 +224,11 @@ function readBind(item: Field, service: string, { options }: Project, storage: S
     isFolder(path) && item.blame(() => [...Deno.readDirSync(path)]).length === 0;
   if (place.readOnly && !isThere) item.fail(`there is no file or folder "${source}"`, "not_found");
   if (isEmpty && !place.readOnly) {
-    const name = `${labelOf(service)}${target.replace(/\W+/g, "-")}`;
+    const name = `${labelOf(service.key)}${target.replace(/\W+/g, "-")}`;
     say(`${source} has no files, so the volume ${name} takes its place`);
     return void storage.volumes.push({ ...place, name });
   }
-  if (!place.readOnly && isFolder(path)) {
+  if (!place.readOnly && isFolder(path) && !isOnlyRead(service, path, target)) {
     const remedy = "add :ro, or keep the data in a named volume";
     item.fail(`every start would reset what is written to ${source}: ${remedy}`, "unsupported");
   }
@@ -224,7 +236,7 @@ function readBind(item: Field, service: string, { options }: Project, storage: S
   storage.binds.push({ target, readOnly: true, path });
 }
 
-function readVolume(item: Field, service: string, project: Project, storage: Storage): void {
+function readVolume(item: Field, service: Field, project: Project, storage: Storage): void {
   if (item.isMapping) {
     const { type } = item.keys("type", "source", "target", "read_only", "consistency");
     type.allow("volume", "bind", "tmpfs");
@@ -239,9 +251,11 @@ function readVolume(item: Field, service: string, project: Project, storage: Sto
   }
   const fixed = declared(project.file.get("volumes"), source, item).get("name").optional(text);
   const name = fixed ?? source;
-  const owner = project.owners.get(name) ?? service;
-  if (owner !== service) item.fail(`"${owner}" has this volume, and can't share it`, "unsupported");
-  project.owners.set(name, service);
+  const owner = project.owners.get(name) ?? service.key;
+  if (owner !== service.key) {
+    item.fail(`"${owner}" has this volume, and can't share it`, "unsupported");
+  }
+  project.owners.set(name, service.key);
   storage.volumes.push({ name, ...place, ...fixed && { alias: fixed } });
 }
 
@@ -252,7 +266,7 @@ function readStorage(service: Field, project: Project): Partial<Storage> {
     service.get("volumes").items().map((item) => [readMount(item).target, item]),
   );
   for (const item of items.values()) {
-    project.attempt(() => readVolume(item, service.key, project, storage));
+    project.attempt(() => readVolume(item, service, project, storage));
   }
   for (const item of service.get("tmpfs").oneOrMore()) {
     if (item.text().includes(":")) item.fail("options are not supported", "unsupported");

@@ -1,6 +1,7 @@
 /** The keys of Loki's file that the server does not read, and which of them clients would miss. */
 import { parseSize } from "../../../_internal/cli/units.ts";
 import { parsePrometheusDuration } from "../../../_internal/go_text.ts";
+import { isTightLimit } from "../../image_settings/fixed_settings.ts";
 
 /** These stop the start, unless they have a value that matches. */
 const FIXED: readonly { readonly names: RegExp; readonly value?: RegExp }[] = [
@@ -20,7 +21,7 @@ const FIXED: readonly { readonly names: RegExp; readonly value?: RegExp }[] = [
   },
 ];
 
-/** Loki's defaults of the limits that the server lacks. With a lower one, Loki would refuse more than the server. */
+/** Loki's defaults of the limits that the server lacks. With a much lower one, Loki would refuse what tests send. */
 const DEFAULT_LIMITS: ReadonlyMap<string, string> = new Map(Object.entries({
   creation_grace_period: "10m",
   ingestion_burst_size_mb: "6",
@@ -48,6 +49,7 @@ export function refusedPartOf(path: string, value: string): string | undefined {
   if (fixed !== undefined) return path;
 
   const usual = DEFAULT_LIMITS.get(path.replace(/^limits_config\./, ""));
-  const isLower = usual !== undefined && amountOf(value, usual) < amountOf(usual, usual);
-  return isLower ? `${path}=${value}, which is below ${usual},` : undefined;
+  const isTight = usual !== undefined &&
+    isTightLimit(amountOf(value, usual), amountOf(usual, usual));
+  return isTight ? `${path}=${value}, which is far below ${usual},` : undefined;
 }

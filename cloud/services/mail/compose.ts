@@ -118,7 +118,7 @@ const INBUCKET_OPTIONS: OptionTable = {
     { names: /^smtp-default(?:accept|store)$/, value: /^true$/i },
     { names: /^lua-|^smtp-(?:reject|discard)/ },
     { names: /^smtp-forcetls$/, value: OFF },
-    { names: /^storage-mailboxmsgcap$/, value: /^(?:0|[5-9]\d\d|\d{4,})$/ },
+    { names: /^storage-mailboxmsgcap$/, value: /^(?:0|[5-9]\d|\d{3,})$/ },
     { names: /^pop3-addr$/, note: "it runs without POP3" },
   ],
 };

@@ -107,3 +107,10 @@ ifAllowed.test("a published port for IMAP or POP3 gets a note, and is not called
     ]);
   }
 });
+
+ifAllowed.test("Inbucket starts with a cap on its mailboxes, unless tests would meet it", async () => {
+  const start = (cap: number) =>
+    serverOf(`image: inbucket/inbucket, environment: [INBUCKET_STORAGE_MAILBOXMSGCAP=${cap}]`);
+  assertEquals((await start(300)).unused, ["INBUCKET_STORAGE_MAILBOXMSGCAP"]);
+  await assertRejects(() => start(2), Error, "MAILBOXMSGCAP=2 is not supported");
+});

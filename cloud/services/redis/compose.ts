@@ -17,6 +17,7 @@ import {
   clientTestFlags,
   clientTestIdlePorts,
 } from "./_client_test_image.ts";
+import { CLUSTER_IMAGE } from "./_cluster_image.ts";
 import { DRAGONFLY_IMAGE } from "./_dragonfly.ts";
 import { type Directive, directivesOfFlags, readFile } from "./_directives.ts";
 import { isTlsParameter, readTls } from "./_image_tls.ts";
@@ -405,7 +406,7 @@ const REDIS_IMAGE: Image = {
   read,
 };
 
-export const IMAGES: readonly Image[] = [REDIS_IMAGE, DRAGONFLY_IMAGE, {
+export const IMAGES: readonly Image[] = [REDIS_IMAGE, CLUSTER_IMAGE, DRAGONFLY_IMAGE, {
   ...REDIS_IMAGE,
   names: CLIENT_TEST_IMAGE,
   relatives: [],

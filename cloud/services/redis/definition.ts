@@ -44,6 +44,8 @@ export interface RedisTopologySettings {
   tls?: Readonly<Record<string, string>>;
   /** Has the main port speak TLS instead, as `port 0` does beside `tls-port`. */
   requiresTls?: boolean;
+  /** Runs it in cluster mode, as the one node that has all slots. */
+  isCluster?: boolean;
 }
 
 const PRIMARIES = {
@@ -104,6 +106,7 @@ export const REDIS = {
     addresses: { rule: "object" },
     tls: { rule: "object" },
     requiresTls: { rule: "boolean" },
+    isCluster: { rule: "boolean" },
   },
   factory: "redisService",
   thread: "at start",
@@ -120,7 +123,7 @@ export const REDIS = {
   // A stored `redis.conf` may hold the stack's password.
   backup: {
     entries:
-      /^(?:appendonlydir|lost|snapshot-only|fork\.json|(?:dump\.rdb|redis\.conf)(?:\.temp-\d+-\d+)?)$/,
+      /^(?:appendonlydir|lost|snapshot-only|fork\.json|nodes\.conf.*|(?:dump\.rdb|redis\.conf)(?:\.temp-\d+-\d+)?)$/,
     secrets: { "redis.conf": /^[ \t]*requirepass[ \t].*\n?/gim },
   },
   testing: {

@@ -45,9 +45,16 @@ function locate({ settings }: RedisContext, address: string): BorrowedAddress {
   return { hostname: real.slice(0, colon), port: Number(real.slice(colon + 1)) };
 }
 
-function startInMemory({ context: { clock }, setup, address, log }: Start): Promise<RedisServer> {
+function clusterLinesOf({ settings }: RedisContext): string[] {
+  return settings.isCluster ? ["cluster-enabled yes"] : [];
+}
+
+function startInMemory({ context, setup, address, log }: Start): Promise<RedisServer> {
+  const { clock } = context;
   // With save points it would write to the working directory.
-  const config = setup.lines.filter((line) => keyOf(line) !== "save").join("\n");
+  const config = [...setup.lines, ...clusterLinesOf(context)].filter((line) =>
+    keyOf(line) !== "save"
+  ).join("\n");
   return startBehind({ ...setup.options, ...address, config, clock, log }, address);
 }
 
@@ -88,7 +95,7 @@ async function startOnFolder(start: Start, dir: string): Promise<RedisServer> {
 
   const primary = settings.replicaOf && locate(context, settings.replicaOf);
   const role = primary ? [`replicaof ${primary.hostname} ${primary.port}`] : [];
-  const lines = [...setup.lines, ...role, ...tlsLinesOf(settings)];
+  const lines = [...setup.lines, ...role, ...tlsLinesOf(settings), ...clusterLinesOf(context)];
   if (setup.isVolatile) lines.push("appendonly no");
   const server = await startBehind({
     ...setup.options,
@@ -143,6 +150,7 @@ export const driver: Driver<RedisContext["settings"], RedisData, OpenRedisServer
     const server = resources.use(
       await (folder ? startOnFolder(start, folder) : startInMemory(start)),
     );
+    ENGINES.get(server)!.cluster?.takeAllSlots();
     // It follows the saves of init scripts too.
     const filling = new OpenRedisServer(server, context, setup);
     if (folder) takeForkFile(folder, server);

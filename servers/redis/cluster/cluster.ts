@@ -149,6 +149,14 @@ export class Cluster implements ClusterContext, BusHost {
     this.describeMyself(ports);
   }
 
+  /** Makes this node a whole cluster, which serves at once. */
+  takeAllSlots(): void {
+    const { topology } = this;
+    for (let slot = 0; slot < SLOTS; slot++) topology.assign(slot, topology.myself);
+    this.#unsureUntilMs = 0;
+    this.settle();
+  }
+
   /** Takes over the server's ports and the parameters that it announces. */
   describeMyself(ports: ClientPorts): void {
     const { config, topology, router } = this;
