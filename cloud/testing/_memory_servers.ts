@@ -17,6 +17,7 @@ const WITHOUT_FLAG: readonly string[] = [
   "initUser",
   "isRustFs",
   "requiresTls",
+  "isCluster",
   "retentionBytes",
   "retentionDays",
   "routePrefix",
