@@ -24,7 +24,9 @@ export function variableNames(
   );
   const name = spec.service ?? spec.name;
   const own = `${name.toUpperCase().replace(/\W/g, "_").replace(/^\d/, "_$&")}_`;
-  const prefixes = [...kin[0] === spec ? [""] : [], ...kin.length > 1 ? [own] : []];
+  // A plain client of Redis would fail on a cluster.
+  const first = kin.find(({ server }) => !server!.settings["isCluster"]) ?? kin[0];
+  const prefixes = [...first === spec ? [""] : [], ...kin.length > 1 ? [own] : []];
   const names = Object.keys(variablesAt(spec, [0]));
   return Object.fromEntries(
     prefixes.flatMap((prefix) => names.map((name) => [prefix + name, name])),

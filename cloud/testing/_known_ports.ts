@@ -78,6 +78,7 @@ export function serviceFor({ protocol }: KnownPort): string | undefined {
 export function usualPortsOf({ definition, server }: Wanted): readonly number[] {
   const usual = originalPortsOf(definition);
   const targets = Object.values(server?.spec.server?.targets ?? {});
+  if (server?.settings["isCluster"]) return targets;
   // An image of the broker is either Kafka or RabbitMQ.
   return targets.some((target) => usual.includes(target)) ? targets : [...usual, ...targets];
 }

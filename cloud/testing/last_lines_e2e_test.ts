@@ -212,11 +212,11 @@ test("`grokzen/redis-cluster` runs as a cluster beside a plain Redis, in forks t
   const [first, second] = [freePort(), freePort()];
   const files = {
     "compose.yaml": `services:
-      redis: { image: redis }
       cluster:
         image: "grokzen/redis-cluster:7.0.10"
         environment: { IP: 0.0.0.0 }
-        ports: ["${first}:7000", "${second}:7005"]`,
+        ports: ["${first}:7000", "${second}:7005"]
+      redis: { image: redis }`,
     "a.test.cjs": `const ask = async (port, line) => {
       const socket = require("node:net").connect(port, "127.0.0.1");
       socket.write(line + "\\r\\n");
@@ -228,11 +228,12 @@ test("`grokzen/redis-cluster` runs as a cluster beside a plain Redis, in forks t
       const announced = /:(\\d+)@/.exec(await ask(${first}, "CLUSTER NODES"))[1];
       console.log(await ask(${first}, "SET a stored"), await ask(${second}, "MGET a b"));
       console.log(await ask(announced, "GET a"));
+      console.log(await ask(process.env.REDIS_PORT, "MGET a b"));
     });`,
   };
   for (const options of ["", "--parallel=2"]) {
     const { output } = await runProject({ options, script: "node --test a.test.cjs", files });
-    assertMatch(output, /\+OK.*-CROSSSLOT.*stored/s);
+    assertMatch(output, /\+OK.*-CROSSSLOT.*stored.*\*2/s);
   }
 });
 

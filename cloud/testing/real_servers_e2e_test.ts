@@ -67,14 +67,15 @@ ifAllowed.test("a job's tests follow its service, and a failure names the earlie
   assertEquals([passed.code, passed.stdout, project.visits()], [0, "mine PONG\n", 0]);
 });
 
-ifAllowed.test("an env file that names the old port stops the run, unless the port is allowed", {
+ifAllowed.test("an env file that names the old port stops the run, unless that port is allowed", {
   ignore,
 }, async () => {
   await using project = await projectBesideServer((port) => ({ ".env": `QUEUE_PORT=${port}` }));
   const script = 'echo "$STORE $CACHE_URL"; true || pytest';
   const command = ["--matrix", "store=memory", "--", "sh", "-c", script];
 
-  const refused = await project.run(command);
+  // With another allowed port, the run cannot move to a network of its own.
+  const refused = await project.run(["--allow-port", "1", ...command]);
   assertEquals([refused.code, refused.stdout], [1, ""]);
   assertStringIncludes(refused.stderr, `QUEUE_PORT in .env names port ${project.port}`);
 

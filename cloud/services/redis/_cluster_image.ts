@@ -1,5 +1,6 @@
 /** `grokzen/redis-cluster`, which runs a whole cluster in one container. Its README lists its variables. */
 import { REDIS_VERSIONS } from "../../../servers/common/versions.ts";
+import { wantsInstalled } from "../../drivers/installed.ts";
 import type { Container, Image, Reading } from "../../image_settings/container.ts";
 
 const FIRST_PORT = 7_000;
@@ -14,6 +15,9 @@ function listPorts(first: number, count: number): number[] {
 }
 
 function read(container: Container): Reading {
+  if (wantsInstalled()) {
+    return { port: FIRST_PORT, settings: {}, reasonToSkip: "--real starts no cluster" };
+  }
   for (const name of ["SENTINEL", "STANDALONE"]) {
     if (container.variable(name) === "true") container.refuse(`${name}=true`, name);
   }
