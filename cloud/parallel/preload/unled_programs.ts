@@ -115,7 +115,7 @@ class Search {
       const text = readProgram(path);
       if (text === undefined) continue;
 
-      const interpreter = /^#!(?<line>.*)/.exec(text)?.[1]!.trim().split(/\s+/);
+      const interpreter = /^#!(?<line>.*)/.exec(text)?.[1]?.trim().split(/\s+/);
       if (interpreter) return this.inCommand([...interpreter, path], depth + 1);
       const isOwn = path.startsWith(this.#rules.root + sep) && !path.includes("node_modules");
       return isOwn ? basename(path) : undefined;
