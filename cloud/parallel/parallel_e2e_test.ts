@@ -142,7 +142,7 @@ ifAllowed.test(
 );
 
 ifAllowed.test(
-  "without a named service, the Compose file counts, or else one is missing",
+  "without a named service, the Compose file counts, or else the tests run without any",
   { ignore },
   async () => {
     const run = (files) => runProject({ options: "--parallel", script: "node seed.cjs", files });
