@@ -36,6 +36,8 @@ export interface Child {
   readonly cwd: string | URL | undefined;
   /** Its `PATH`. */
   readonly path: string | undefined;
+  /** The clients that the caller leads past taken ports in the command itself, though not in its scripts. */
+  readonly led?: readonly string[] | undefined;
 }
 
 /** Returns the words of each command in a shell's text. */
@@ -64,8 +66,10 @@ class Search {
   readonly #rules: ProgramRules;
   readonly #folders: readonly string[];
   #cwd: string;
+  #led: readonly string[];
 
-  constructor(rules: ProgramRules, { cwd = ".", path = "" }: Child) {
+  constructor(rules: ProgramRules, { cwd = ".", path = "", led = [] }: Child) {
+    this.#led = led;
     this.#rules = rules;
     this.#folders = path.split(delimiter);
     const here = isPermitted({ name: "read", path: "." }) ? "." : rules.root;
@@ -85,6 +89,7 @@ class Search {
     if (replaced.includes(program) || approved.includes(`${name} ${args[0] ?? ""}`)) {
       return undefined;
     }
+    if (this.#led.includes(name)) return undefined;
     if (args.length === 1 && args[0] === "--version") return undefined;
 
     if (new RegExp(unled).test(name)) return name;
@@ -104,6 +109,7 @@ class Search {
     const option = args.findIndex((arg) => LINE_OPTION.test(arg));
     if (option !== -1) return this.#inScript(args.slice(option + 1).join(" "), depth);
 
+    this.#led = [];
     const file = args.find((arg) => !arg.startsWith("-")) ?? "";
     return this.#inScript(readProgram(resolve(this.#cwd, file)) ?? "", depth);
   }

@@ -58,9 +58,14 @@ function printsVariables([program, ...args]: Command): boolean {
   return name === "printenv" || name === "env" && args.every((arg) => /^(?:-0|--null)$/.test(arg));
 }
 
-/** Refuses a child that could reach another program's port. One that our clients replace needs no check. */
-function checkChild(command: Command, { cwd }: Options, variables: Variables): void {
-  currentDetours()?.checkChild({ command, cwd, path: variables("PATH") });
+/** Refuses a child that could reach another program's port. */
+function checkChild(
+  command: Command,
+  { cwd }: Options,
+  variables: Variables,
+  clients: Clients | undefined,
+): void {
+  currentDetours()?.checkChild({ command, cwd, path: variables("PATH"), led: clients?.names });
 }
 
 /** Deno adds `env` to the variables of this process. */
@@ -71,11 +76,9 @@ function changeDenoCall(call: Call, { additions, clients, environment }: Heritag
   const command = commandOf(call);
   const options = { ...given, env: { ...env, ...additions(command, variables) } };
 
+  checkChild(command, options, variables, clients);
   const led = clients?.lead(command, variables) ?? command;
-  if (led === command) {
-    checkChild(command, options, variables);
-    return { ...call, options };
-  }
+  if (led === command) return { ...call, options };
   const [path, ...args] = led;
   // A shell stays, and may be given as a URL.
   const program = path === command[0] ? call.program : path;
@@ -128,7 +131,7 @@ function followNodeChildren({ additions, clients }: Heritage): void {
       const command = commandOf({ program: options.file, words: options.args?.slice(1), options });
       const led = clients?.lead(command, variables) ?? command;
       const start = led !== command && { file: led[0], args: led };
-      if (!start) checkChild(command, options, variables);
+      checkChild(command, options, variables, clients);
 
       const added = additions(command, variables);
       const envPairs = [
@@ -163,6 +166,7 @@ function followSyncChildren({ additions, clients, environment }: Heritage): void
     const added = additions(whole, variables);
     const options = { ...call.options, env: { ...env, ...added } };
 
+    checkChild(whole, options, variables, clients);
     if (line === undefined) {
       const led = clients?.lead(command, variables) ?? command;
       if (led !== command) return [led[0], led.slice(1), options];
@@ -170,7 +174,6 @@ function followSyncChildren({ additions, clients, environment }: Heritage): void
       const led = clients?.leadLine(line, variables) ?? line;
       if (led !== line) return [led, options];
     }
-    checkChild(whole, options, variables);
     return call.words ? [call.program, call.words, options] : [call.program, options];
   };
 

@@ -41,6 +41,10 @@ export class Clients {
     this.#takenPorts = takenPorts;
   }
 
+  get names(): readonly string[] {
+    return this.#scripts.names;
+  }
+
   /**
    * Returns the command to start in place of one, or else the same array.
    *
