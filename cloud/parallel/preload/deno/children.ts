@@ -4,6 +4,7 @@
  */
 import childProcess, { ChildProcess } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
+import { currentDetours } from "../current_detours.ts";
 import { isPermitted, readVariable } from "../permissions.ts";
 import { withPreload, WORKER_VARIABLE } from "../variables.ts";
 import { wrapConstructor, wrapMethod } from "../wrappers.ts";
@@ -29,6 +30,7 @@ interface Heritage {
 interface Options {
   readonly args?: readonly unknown[];
   readonly env?: Env;
+  readonly cwd?: string | URL;
   readonly clearEnv?: boolean;
   readonly shell?: boolean | string;
 }
@@ -56,6 +58,16 @@ function printsVariables([program, ...args]: Command): boolean {
   return name === "printenv" || name === "env" && args.every((arg) => /^(?:-0|--null)$/.test(arg));
 }
 
+/** Refuses a child that could reach another program's port. */
+function checkChild(
+  command: Command,
+  { cwd }: Options,
+  variables: Variables,
+  clients: Clients | undefined,
+): void {
+  currentDetours()?.checkChild({ command, cwd, path: variables("PATH"), led: clients?.names });
+}
+
 /** Deno adds `env` to the variables of this process. */
 function changeDenoCall(call: Call, { additions, clients, environment }: Heritage): Call {
   const given = { ...call.options, ...environment?.passOn(call.options) };
@@ -64,6 +76,7 @@ function changeDenoCall(call: Call, { additions, clients, environment }: Heritag
   const command = commandOf(call);
   const options = { ...given, env: { ...env, ...additions(command, variables) } };
 
+  checkChild(command, options, variables, clients);
   const led = clients?.lead(command, variables) ?? command;
   if (led === command) return { ...call, options };
   const [path, ...args] = led;
@@ -118,6 +131,7 @@ function followNodeChildren({ additions, clients }: Heritage): void {
       const command = commandOf({ program: options.file, words: options.args?.slice(1), options });
       const led = clients?.lead(command, variables) ?? command;
       const start = led !== command && { file: led[0], args: led };
+      checkChild(command, options, variables, clients);
 
       const added = additions(command, variables);
       const envPairs = [
@@ -148,9 +162,11 @@ function followSyncChildren({ additions, clients, environment }: Heritage): void
     const variables: Variables = (name) => env[name];
     const command = commandOf({ ...call, words: call.words ?? [] });
     const line = isLine || call.options.shell ? command.join(" ") : undefined;
-    const added = additions(line === undefined ? command : ["sh", "-c", line], variables);
+    const whole: Command = line === undefined ? command : ["sh", "-c", line];
+    const added = additions(whole, variables);
     const options = { ...call.options, env: { ...env, ...added } };
 
+    checkChild(whole, options, variables, clients);
     if (line === undefined) {
       const led = clients?.lead(command, variables) ?? command;
       if (led !== command) return [led[0], led.slice(1), options];
