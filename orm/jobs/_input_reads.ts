@@ -42,8 +42,10 @@ export async function recordReads(
       return new Proxy<object>(Array.isArray(value) ? [...value] : { ...value }, {
         get: (copy, name) => watch(Reflect.get(copy, note(name))),
         has: (copy, name) => Reflect.has(copy, note(name)),
-        getOwnPropertyDescriptor: (copy, name) =>
-          Reflect.getOwnPropertyDescriptor(copy, note(name)),
+        getOwnPropertyDescriptor(copy, name) {
+          const descriptor = Reflect.getOwnPropertyDescriptor(copy, note(name));
+          return descriptor && { ...descriptor, value: watch(descriptor.value) };
+        },
         ownKeys: (copy) => Reflect.ownKeys(copy).map(note),
       });
     });

@@ -7,7 +7,7 @@ import {
   unionsOf,
 } from "../../_internal/declared_properties.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { isRecord } from "../../_internal/records.ts";
+import { isPlainObject, isRecord } from "../../_internal/records.ts";
 import { checkSchema, describePath, type StandardSchema } from "../../_internal/standard_schema.ts";
 import { DatabaseError } from "../errors.ts";
 import { hasFields, readInput, type StoredInput, writeInput } from "./_input_json.ts";
@@ -71,6 +71,28 @@ function keepNamed(value: unknown, given: unknown, schemas: unknown[], root: Key
   return Object.fromEntries(kept);
 }
 
+/** Removes the properties of an input that its output lacks at the same place. */
+function keepPassed(given: unknown, output: unknown): unknown {
+  if (Array.isArray(given)) return given.map((item, at) => keepPassed(item, getMember(output, at)));
+  if (!hasFields(given) || !isPlainObject(output)) return given;
+
+  const kept = Object.entries(given).filter(([key]) => Object.hasOwn(output, key))
+    .map(([key, member]) => [key, keepPassed(member, output[key])]);
+  return Object.fromEntries(kept);
+}
+
+/** Whether a value shows all that it holds. An instance or a function may have private state. */
+function isComparable(value: unknown): boolean {
+  const found = new Set([value]);
+  for (const part of found) {
+    if (typeof part === "function") return false;
+    if (!Array.isArray(part) && !hasFields(part)) continue;
+    if (!Array.isArray(part) && !isPlainObject(part)) return false;
+    for (const member of Object.values(part)) found.add(member);
+  }
+  return true;
+}
+
 /** Returns an input with the properties that only its output has, such as defaults. */
 function addMissing(given: unknown, output: unknown): unknown {
   if (Array.isArray(given)) return given.map((item, at) => addMissing(item, getMember(output, at)));
@@ -105,16 +127,10 @@ export class InputSchema {
     if (isSame(whole, written)) return whole as StoredInput;
 
     const given = whole instanceof Error ? input : readInput(whole);
-    const root = this.#getJsonSchema();
-    const candidates = root === null ? [() => this.#keepAskedFor(output, given)] : [
-      () => keepNamed(output, given, [root], root),
-      () => keepNamed(given, undefined, [root], root),
-      () => keepNamed(addMissing(given, output), undefined, [root], root),
-    ];
-    for (const create of candidates) {
+    for (const create of this.#listCandidates(given, output)) {
       try {
         const stored = writeInput(await create());
-        if (isSame(stored, whole)) break;
+        if (isSame(stored, whole)) continue;
 
         const again = await this.decode(stored);
         if (isDeepStrictEqual(again, output) || isSame(tryToWrite(again), written)) return stored;
@@ -126,6 +142,20 @@ export class InputSchema {
     // A transform may fail on the watched copy, as `structuredClone()` does.
     const stored = tryToWrite(await this.#keepRead(given, given).catch(() => given));
     return stored instanceof Error ? this.#refuse(messageOf(stored), stored) : stored;
+  }
+
+  #listCandidates(given: unknown, output: unknown): (() => unknown)[] {
+    if (!isComparable(output)) return [];
+
+    const root = this.#getJsonSchema();
+    const passed = () => keepPassed(given, output);
+    if (root === null) return [() => this.#keepAskedFor(output, given), passed];
+    return [
+      () => keepNamed(output, given, [root], root),
+      passed,
+      () => keepNamed(given, undefined, [root], root),
+      () => keepNamed(addMissing(given, output), undefined, [root], root),
+    ];
   }
 
   async #keepRead(value: unknown, input: unknown): Promise<unknown> {

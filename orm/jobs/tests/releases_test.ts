@@ -220,6 +220,63 @@ Deno.test("A job that stores its caller's input leaves out what the schema strip
   assertEquals(JSON.parse((await jobs.list(db))[0].input), [{ to }]);
 });
 
+class Hidden {
+  #content;
+
+  constructor(content) {
+    this.#content = content;
+  }
+
+  read() {
+    return this.#content;
+  }
+}
+
+const day = "2027-01-01";
+const event = { id: "e", amount: 5 };
+const arkEvent = { at: "string.date.parse", event: { id: "string" } };
+const hide = (content) => new Hidden(content);
+const eitherKind = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("a"), token: z.string() }),
+  z.object({ kind: z.literal("b") }),
+]);
+
+/** A name, a schema, an input, and what is stored of it. */
+const PASSED_ON = [
+  ["ArkType's undeclared keys", type(arkEvent), { at: day, event }, { at: day, event }],
+  [
+    "ArkType's undeclared keys beside a deleted one",
+    type({ "+": "delete", ...arkEvent }),
+    { at: day, event, password: "secret" },
+    { at: day, event },
+  ],
+  [
+    "a union that strips a property of another branch",
+    z.object({ at: z.string().transform((text) => new Date(text)), login: eitherKind }),
+    { at: day, login: { kind: "b", token: "secret" } },
+    { at: day, login: { kind: "b" } },
+  ],
+  ["a record in a private field", z.record(z.string(), z.unknown()).transform(hide), event, event],
+  ["any value in a private field", z.any().transform(hide), event, event],
+  [
+    "a loose object in a private field",
+    z.looseObject({ id: z.string() }).transform(hide),
+    event,
+    event,
+  ],
+];
+
+for (const [name, schema, input, stored] of PASSED_ON) {
+  Deno.test(`A job stores what its schema passes on: ${name}`, async () => {
+    await using db = memory();
+    await db.createTables(...jobTables());
+    const { jobs, job } = release("job", schema);
+
+    await job.enqueue(db, input);
+    assertEquals(JSON.parse((await jobs.list(db))[0].input), stored);
+  });
+}
+
 const before = z.object({ user: id, unit });
 const renamed = z.object({ userId: id });
 const rename = ({ user }) => ({ userId: user });
