@@ -1,4 +1,5 @@
 /** The table `_migrations`, in which a database records the migrations that it has applied. */
+import { withoutConsent } from "../text/losses.ts";
 import { requireBuiltIn } from "../../../_internal/built_in.ts";
 import { callerClock } from "../../../_internal/time.ts";
 import { qualified } from "../../sql_text/sql_tokens.ts";
@@ -19,7 +20,9 @@ function checksumOf(text: string): string {
 /** Whether a file is the one that was applied, whatever its line ends and byte order mark. */
 export function isSame({ up }: { readonly up: string }, checksum: string): boolean {
   const plain = up.replaceAll("\r\n", "\n");
-  return [up, plain, plain.replaceAll("\n", "\r\n")].flatMap((text) => [text, `\ufeff${text}`])
+  // A database without rows applies a file before anyone knows that another needs its consent.
+  return [up, plain, plain.replaceAll("\n", "\r\n")].flatMap((text) => [text, withoutConsent(text)])
+    .flatMap((text) => [text, `\ufeff${text}`])
     .some((text) => checksumOf(text) === checksum);
 }
 

@@ -256,6 +256,36 @@ onBoth("A hand-written drop asks about rows that were there before", async (db) 
   assertEquals(await apply(allowed + harmless), ["0003_drop"]);
 });
 
+onBoth("A hand-written rebuild drops what it replaces without asking", async (db) => {
+  const history = [{ name: "0001_start", up: "CREATE TABLE t (a text, b text);" }];
+  await migrateUp(db, history);
+  await db.script("INSERT INTO t VALUES ('a', 'b')");
+
+  history.push({
+    name: "0002_table",
+    up: `CREATE TABLE t_new (a text NOT NULL, b text); INSERT INTO t_new SELECT * FROM t;
+      DROP TABLE t; ALTER TABLE t_new RENAME TO t;`,
+  }, {
+    name: "0003_column",
+    up: `ALTER TABLE t ADD COLUMN b2 text; UPDATE t SET b2 = upper(b);
+      ALTER TABLE t DROP COLUMN b; ALTER TABLE t RENAME COLUMN b2 TO b;`,
+  });
+  assertEquals(await migrateUp(db, history), ["0002_table", "0003_column"]);
+
+  const schema = db.dialect.name === "sqlite" ? "main." : "";
+  const drop = { name: "0004_drop", up: `DROP TABLE ${schema}t;` };
+  await assertRejects(() => migrateUp(db, [...history, drop]), DatabaseError, "allowLoss: table t");
+});
+
+onBoth("Consent can be added to a file that another database has applied", async (db) => {
+  const start = { name: "0001_start", up: "CREATE TABLE t (a text, b text);" };
+  const drop = { name: "0002_drop", up: "ALTER TABLE t DROP COLUMN b;" };
+  await migrateUp(db, [start, drop]);
+
+  const consenting = { ...drop, up: `-- allows loss v1: column t.b\n${drop.up}` };
+  assertEquals(await migrateUp(db, [start, consenting]), []);
+});
+
 postgresTest("An invalid index differs from the model's", async () => {
   await using db = orm.open(await cluster.createDatabase());
   await db.createTables(table("t", { a: text() }));

@@ -16,6 +16,10 @@ const DROPS_COLUMN = new RegExp(
   String.raw`(?:^| ,) DROP (?!CONSTRAINT )(?:COLUMN )?${IF}(?<column>${NAME})`,
   "giu",
 );
+const RENAMES = new RegExp(
+  String.raw`^ RENAME (?:(?:COLUMN )?(?<column>${NAME}) )?TO (?<name>${NAME})`,
+  "iu",
+);
 
 /** A table or a column that a statement drops. */
 export interface DroppedData {
@@ -24,28 +28,39 @@ export interface DroppedData {
   readonly column?: string;
 }
 
-/** Finds the drops of a text. A generated rebuild of SQLite's names its own losses, and is left out. */
+/** Finds the drops of a text, except those whose name a later rename gives to a replacement. */
 export function findDroppedData(text: string, dialect: string): DroppedData[] {
   if (!/\bDROP\b/i.test(text)) return [];
 
-  const tableOf = (written: string) => keyOf(objectNameOf(written));
-  const isRebuilt = (table: string) =>
-    text.includes(`PRAGMA legacy_alter_table = ON;`) && text.includes(quote(`_new_${table}`));
-  return statementsOf(text, dialect).flatMap((statement): DroppedData[] => {
-    if (!/^(?:DROP|ALTER)\b/i.test(statement)) return [];
+  const tableOf = (written: string) => {
+    const key = keyOf(objectNameOf(written));
+    return dialect === "sqlite" ? key.replace(/^main\./, "") : key;
+  };
+  let drops: DroppedData[] = [];
+  for (const statement of statementsOf(text, dialect)) {
+    if (!/^(?:DROP|ALTER)\b/i.test(statement)) continue;
     const tokens = tokensOf(statement)
       .map((token) => /^[`[]/.test(token) ? quote(unquote(token)) : token);
     const plain = masked(tokens.join(" "));
 
-    const { list = "" } = DROPS_TABLES.exec(plain)?.groups ?? {};
-    const { table, actions = "" } = ALTERS_TABLE.exec(plain)?.groups ?? {};
-    const tables = list === "" ? [] : list.split(" , ").map(tableOf);
-    return [
-      ...tables.filter((table) => !isRebuilt(table)).map((table) => ({ table })),
-      ...Array.from(actions.matchAll(DROPS_COLUMN), ({ groups }) => ({
-        table: tableOf(table!),
-        column: nameOf(groups!.column!),
-      })),
-    ];
-  });
+    const { list } = DROPS_TABLES.exec(plain)?.groups ?? {};
+    for (const written of list?.split(" , ") ?? []) drops.push({ table: tableOf(written) });
+
+    const { table: altered, actions = "" } = ALTERS_TABLE.exec(plain)?.groups ?? {};
+    if (altered === undefined) continue;
+    const table = tableOf(altered);
+    for (const { groups } of actions.matchAll(DROPS_COLUMN)) {
+      drops.push({ table, column: nameOf(groups!.column!) });
+    }
+
+    const { column, name } = RENAMES.exec(actions)?.groups ?? {};
+    if (name === undefined) continue;
+    const replaced: DroppedData = column === undefined
+      ? { table: table.replace(/[^.]*$/, () => nameOf(name)) }
+      : { table, column: nameOf(name) };
+    drops = drops.filter((drop) =>
+      drop.table !== replaced.table || drop.column !== replaced.column
+    );
+  }
+  return drops;
 }

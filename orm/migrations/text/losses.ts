@@ -67,6 +67,11 @@ export function writeConsent(loss: string): string {
   return `${ALLOWS}${loss}\n`;
 }
 
+/** Removes the lines with which a file consents. */
+export function withoutConsent(text: string): string {
+  return text.split(/(?<=\n)/).filter((line) => !line.startsWith(ALLOWS)).join("");
+}
+
 /** Adds the losses to which some files consent. */
 export function withFileConsent({ allowLoss }: Consent, texts: readonly string[]): Consent {
   const given = texts.flatMap((text) => recordsIn(text, ALLOWS));
