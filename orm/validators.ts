@@ -33,7 +33,7 @@ export type { RowIssue, RowResult, RowSchema };
  *
  * @category Tables and columns
  */
-export interface RowSchemaOptions<K extends string> {
+export interface RowSchemaOptions<K extends string, Rules = undefined> {
   /**
    * Properties that the input must not have, since the program sets them: a key, an owner, a role.
    *
@@ -42,6 +42,12 @@ export interface RowSchemaOptions<K extends string> {
   omit?: readonly K[];
   /** Whether the input may set the table's `version` and `softDelete` columns; `false` by default. */
   managed?: boolean;
+  /**
+   * Schemas that some properties must also pass; see {@linkcode ColumnRules}.
+   *
+   * @default {none}
+   */
+  rules?: Rules;
 }
 
 /**
@@ -104,7 +110,7 @@ function createSchema(
 
 function rowSchema(
   table: TableBase,
-  options: RowSchemaOptions<string> & { rules?: ColumnRules<Record<string, unknown>> },
+  options: RowSchemaOptions<string, ColumnRules<Record<string, unknown>>>,
   isInsert: boolean,
 ): RowSchema<never, never> {
   const { omit = [], managed, rules = {} } = checkOptions(
@@ -189,12 +195,12 @@ function rowSchema(
  */
 export function insertSchema<T extends TableBase, K extends keyof InferInsert<T> & string = never>(
   table: T,
-  options?: RowSchemaOptions<K> & { rules?: undefined },
+  options?: RowSchemaOptions<K>,
 ): SchemaOf<ValidRow<InferInsert<T>, NoInfer<K>>>;
 /** With `rules`, each of those properties must also pass its own schema. */
 export function insertSchema<T extends TableBase, K extends keyof InferInsert<T> & string = never>(
   table: T,
-  options: RowSchemaOptions<K> & { rules: ColumnRules<InferInsert<T>> },
+  options: RowSchemaOptions<K, ColumnRules<InferInsert<T>>>,
 ): RuledSchemaOf<ValidRow<InferInsert<T>, NoInfer<K>>>;
 export function insertSchema(table: TableBase, options: object = {}): StandardSchema {
   return rowSchema(table, options, true);
@@ -219,12 +225,12 @@ export function insertSchema(table: TableBase, options: object = {}): StandardSc
  */
 export function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(
   table: T,
-  options?: RowSchemaOptions<K> & { rules?: undefined },
+  options?: RowSchemaOptions<K>,
 ): SchemaOf<ValidRow<InferUpdate<T>, NoInfer<K>>>;
 /** With `rules`, each of those properties must also pass its own schema. */
 export function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(
   table: T,
-  options: RowSchemaOptions<K> & { rules: ColumnRules<InferUpdate<T>> },
+  options: RowSchemaOptions<K, ColumnRules<InferUpdate<T>>>,
 ): RuledSchemaOf<ValidRow<InferUpdate<T>, NoInfer<K>>>;
 export function updateSchema(table: TableBase, options: object = {}): StandardSchema {
   return rowSchema(table, options, false);
