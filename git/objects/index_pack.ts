@@ -50,6 +50,12 @@ export interface IndexPackOptions {
    * @default {none}
    */
   inspect?: (id: ObjectId, type: ObjectType, data: Uint8Array, number: number) => void;
+  /**
+   * Called with every commit, tree and tag. Unlike `inspect`, it lets large blobs be streamed.
+   *
+   * @internal
+   */
+  collectLinks?: ((type: ObjectType, data: Uint8Array) => void) | undefined;
   /** Look for SHA-1 collisions, which takes three times as long. Default true. */
   detectCollisions?: boolean;
   /** Called periodically with the number of objects done. @default {none} */
@@ -395,6 +401,7 @@ class PackIndexer {
     this.#rawIds.set(id, i * id.length);
     this.#types[i] = type;
     if (this.#checker !== undefined) refuse(this.#checker.check(toHex(id), name, data));
+    if (name !== "blob") this.#options.collectLinks?.(name, data);
     inspect?.(toHex(id), name, data, i);
     this.#done++;
   }

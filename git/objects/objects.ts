@@ -151,6 +151,22 @@ export interface TreeEntry {
  */
 export function parseTree(data: Uint8Array, algorithm: HashAlgorithm): TreeEntry[] {
   const entries: TreeEntry[] = [];
+  scanTree(data, algorithm, (mode, nameAt, idAt) => {
+    entries.push({
+      mode,
+      name: toByteString(data, nameAt, idAt - 1),
+      id: toHex(data, idAt, idAt + algorithm.rawSize),
+    });
+  });
+  return entries;
+}
+
+/** Passes the mode and the positions of each entry of a tree to `visit`. Throws as `parseTree()`. */
+export function scanTree(
+  data: Uint8Array,
+  algorithm: HashAlgorithm,
+  visit: (mode: number, nameAt: number, idAt: number) => void,
+): void {
   const raw = algorithm.rawSize;
   let at = 0;
   while (at < data.length) {
@@ -169,14 +185,9 @@ export function parseTree(data: Uint8Array, algorithm: HashAlgorithm): TreeEntry
     if (at < 0) throw corrupt("A tree ends in the middle of an entry");
     if (at === nameStart) throw corrupt("A tree has an entry without a name");
     if (at + 1 + raw > data.length) throw corrupt("A tree ends in the middle of an entry");
-    entries.push({
-      mode,
-      name: toByteString(data, nameStart, at),
-      id: toHex(data, at + 1, at + 1 + raw),
-    });
+    visit(mode, nameStart, at + 1);
     at += 1 + raw;
   }
-  return entries;
 }
 
 /** Order of two names in a tree, where directories sort as `name/`. */

@@ -433,6 +433,7 @@ export class FetchSession {
     using receiver = new PackReceiver(repository.objects.directory, repository.algorithm, {
       fsync: repository.fsync,
       store: repository.objects,
+      checksLinks: request.cloning === true && !state.filtered && !cutsHistory(request),
       ...(request.strict === undefined ? {} : { strict: request.strict }),
       checks: request.strict ? checkerSettings(repository, "fetch.fsck") : undefined,
       ...(state.filtered

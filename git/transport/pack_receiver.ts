@@ -6,6 +6,7 @@
  */
 import { concat } from "@std/bytes";
 import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
+import { PackLinks } from "../objects/_pack_links.ts";
 import type { ObjectCheckerOptions } from "../objects/fsck.ts";
 import { sealPack } from "../objects/pack_writer.ts";
 import { zlib } from "../system/builtins.ts";
@@ -46,6 +47,8 @@ export interface PackReceiverOptions {
   checks?: ObjectCheckerOptions | undefined;
   /** Called with every object before the pack is put in place. */
   inspect?: IndexPackOptions["inspect"];
+  /** Finds out whether the pack names only its own objects. Default false. */
+  checksLinks?: boolean;
   /** Called when all objects are known; what it throws refuses the pack. */
   accept?: () => void;
   /** Largest pack (bytes). Default no limit. */
@@ -80,6 +83,12 @@ export interface ReceivedPack {
   readonly count: number;
   /** Ids of its objects, in the order of the pack. */
   readonly ids: readonly ObjectId[];
+  /**
+   * Whether it is known to hold every object that its objects name.
+   *
+   * @internal
+   */
+  readonly isSelfContained?: boolean;
 }
 
 /** Receives one pack into an object directory. */
@@ -157,12 +166,14 @@ export class PackReceiver {
     if (this.#size < 12 + raw) throw corrupt("The pack is cut short");
     const count = readU32(this.#head, 8);
     const unpack = options.unpackInto !== undefined && count < (options.unpackLimit ?? 0);
+    const links = options.checksLinks ? new PackLinks(algorithm) : undefined;
     const source = new WindowedFile(this.#path);
     try {
       const indexed = yield* indexPackSteps(source, algorithm, {
         ...(options.store === undefined ? {} : { store: options.store }),
         ...(options.strict === undefined ? {} : { strict: options.strict }),
         checks: options.checks,
+        collectLinks: links && ((type, data) => links.add(type, data)),
         ...(options.maxObjectSize === undefined ? {} : { maxObjectSize: options.maxObjectSize }),
         ...(options.inspect === undefined ? {} : { inspect: options.inspect }),
         ...(options.progress === undefined ? {} : { progress: options.progress }),
@@ -172,7 +183,7 @@ export class PackReceiver {
       const pack = new PackFile(source, algorithm);
       if (unpack && indexed.offsets.every((at) => pack.header(at).size <= STREAMED_SIZE)) {
         this.#unpack(pack, indexed);
-        return received(undefined, count, indexed);
+        return received(undefined, indexed, links);
       }
       const { checksum, index } = indexed.appended.length === 0
         ? { checksum: indexed.checksum, index: indexed.formatIndex() }
@@ -180,7 +191,7 @@ export class PackReceiver {
       yield;
       const name = toHex(checksum);
       this.#place(file, name, index);
-      return received(name, count, indexed);
+      return received(name, indexed, links);
     } finally {
       source.close();
       this.close();
@@ -260,11 +271,16 @@ export class PackReceiver {
   }
 }
 
-function received(name: string | undefined, count: number, indexed: IndexedPack): ReceivedPack {
+function received(
+  name: string | undefined,
+  indexed: IndexedPack,
+  links: PackLinks | undefined,
+): ReceivedPack {
   let ids: readonly ObjectId[] | undefined;
   return {
     name,
-    count,
+    count: indexed.count,
+    isSelfContained: links?.staysWithin(indexed) ?? false,
     get ids() {
       return ids ??= Array.from({ length: indexed.count }, (_, i) => indexed.id(i));
     },

@@ -28,6 +28,7 @@ import { loadConfig } from "../repository/config_files.ts";
 import { FULL_DEPTH } from "../history/shallow.ts";
 import { isBundle } from "../transport/bundle.ts";
 import { FetchSession, isConnected } from "../transport/fetch_pack.ts";
+import type { ReceivedPack } from "../transport/pack_receiver.ts";
 import { anonymousUrl, rewriteUrl } from "../transport/remote.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { populateWorktree } from "../worktree.ts";
@@ -421,19 +422,27 @@ async function build(
 
   stock(context.repo.objects.directory, supplies);
   context.reopen();
-  if (source.store === undefined) await fetchObjects(context, job, session, plan.tips);
+  const pack = source.store === undefined
+    ? await fetchObjects(context, job, session, plan.tips)
+    : undefined;
 
-  publish(context.reopen(), job, plan);
+  publish(context.reopen(), job, plan, new Set(pack?.isSelfContained ? pack.ids : []));
   return plan;
 }
 
-/** Writes the refs of a plan, but none unless all of them are sound. */
-function publish(repo: Repository, { options, shape, source }: CloneJob, plan: ClonePlan): void {
+/** Writes the refs of a plan, but none unless all of them are sound. `complete` needs no check. */
+function publish(
+  repo: Repository,
+  { options, shape, source }: CloneJob,
+  plan: ClonePlan,
+  complete: ReadonlySet<ObjectId>,
+): void {
   const { objects, refs } = repo;
   const arrived = plan.loose.filter(([, id]) => objects.hasLocally(id));
   // A folder's history is trusted to be whole, which keeps a local clone from reading all of it.
   const promised = source.store !== undefined || options.filter !== undefined;
-  if (!isConnected(repo, [...plan.tips, ...arrived.map(([, id]) => id)], { promised })) {
+  const tips = [...plan.tips, ...arrived.map(([, id]) => id)];
+  if (!isConnected(repo, tips.filter((id) => !complete.has(id)), { promised })) {
     refuse(
       source.store === undefined ? "protocol" : "corrupt",
       "The remote's history is incomplete",
@@ -504,18 +513,18 @@ async function fetchObjects(
   { options, config, shape }: CloneJob,
   session: FetchSession,
   tips: readonly ObjectId[],
-): Promise<void> {
+): Promise<ReceivedPack | undefined> {
   const { repo } = context;
   const { depth, shallowSince } = options;
   // The tips that `--reference` provides need not come, unless the remote must say where to cut.
   const isWhole = historyLimits(options).length === 0;
   const wants = tips.filter((id) => !(isWhole && repo.objects.hasLocally(id)));
-  if (wants.length === 0) return;
+  if (wants.length === 0) return undefined;
 
   const showsProgress = options.progress ??
     (!options.quiet && currentProcess().isTerminal("stderr"));
   const messages = remoteMessages(context);
-  const { offeredRoots } = await session.fetch(repo, {
+  const { offeredRoots, pack } = await session.fetch(repo, {
     wants,
     cloning: true,
     depth: depth === undefined ? undefined : Math.min(Number(depth), FULL_DEPTH),
@@ -530,6 +539,7 @@ async function fetchObjects(
   }).finally(messages.end);
 
   if (offeredRoots.length + session.remoteShallow.length > 0) refuseShallow(config, options);
+  return pack;
 }
 
 /** Copies the objects that are borrowed from other repositories, and stops borrowing. */
