@@ -11,6 +11,7 @@ import { isExecutable, runProgram, shellCommand } from "../system/program.ts";
 import { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "../archive.ts";
 import type { Attributes } from "../worktree/attributes.ts";
 import { currentTime } from "../text/date.ts";
+import { runPaced, type Steps } from "../history/steps.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -128,25 +129,33 @@ function openSource(cli: Cli, name: ByteString, usesWorktreeAttributes: boolean)
 }
 
 /** Lists the exported items that some paths select, each after the folders above it. */
-function listItems(cli: Cli, { tree, attributes }: Source, paths: readonly ByteString[]): Item[] {
+function* listItems(
+  cli: Cli,
+  { tree, attributes }: Source,
+  paths: readonly ByteString[],
+): Steps<Item[]> {
   const spec = paths.length > 0 ? makePathspec(cli, paths) : undefined;
   const met: ByteString[] = [];
-  const below = (folder: ObjectId, base: ByteString, depth: number): Item[] => {
+  const items: Item[] = [];
+  function* visit(folder: ObjectId, base: ByteString, depth: number): Steps<void> {
     checkTreeDepth(depth);
-    return readTree(cli.repo.objects, folder).flatMap(({ name, mode, id }) => {
+    for (const { name, mode, id } of readTree(cli.repo.objects, folder)) {
       const path = base + name;
       const isFolder = isTreeMode(mode) || isGitlinkMode(mode);
       met.push(path);
-      if (attributes.get(isFolder ? `${path}/` : path).get("export-ignore") === true) return [];
-      const inner = isTreeMode(mode) ? below(id, `${path}/`, depth + 1) : [];
-      const isWanted = isTreeMode(mode)
-        ? inner.length > 0
-        : spec?.matches(cli.prefix + path) ?? true;
-      return isWanted ? [{ path, mode, id }, ...inner] : [];
-    });
-  };
+      if (attributes.get(isFolder ? `${path}/` : path).get("export-ignore") === true) continue;
 
-  const items = below(tree, "", 0);
+      const count = items.push({ path, mode, id });
+      if (isTreeMode(mode)) yield* visit(id, `${path}/`, depth + 1);
+      const isWanted = isTreeMode(mode)
+        ? items.length > count
+        : spec?.matches(cli.prefix + path) ?? true;
+      if (!isWanted) items.pop();
+    }
+    yield;
+  }
+
+  yield* visit(tree, "", 0);
   const idle = paths.find((given) => {
     const single = makePathspec(cli, [given]);
     return !met.some((path) => single.matches(cli.prefix + path));
@@ -187,11 +196,11 @@ function entryOf(
 }
 
 /** Works out the whole archive before a byte is written. */
-function planArchive(
+function* planArchive(
   cli: Cli,
   o: Options,
   level: number | undefined,
-): { format: string; entries: ArchiveEntry[]; options: ArchiveOptions } {
+): Steps<{ format: string; entries: ArchiveEntry[]; options: ArchiveOptions }> {
   const [name, ...paths] = o.rest;
   if (name === undefined) throw usageError("", USAGE);
   const source = openSource(cli, name, o.flag("worktree-attributes"));
@@ -199,11 +208,12 @@ function planArchive(
 
   const format = chooseFormat(cli, o, level);
   const prefix = o.list("prefix").at(-1) ?? "";
-  const entries = [
-    ...prefix.endsWith("/") ? [folderEntry(prefix)] : [],
-    ...listItems(cli, source, paths).map((item) => entryOf(cli, source, item, { prefix, format })),
-    ...addedFiles(cli, o),
-  ];
+  const entries = prefix.endsWith("/") ? [folderEntry(prefix)] : [];
+  for (const item of yield* listItems(cli, source, paths)) {
+    entries.push(entryOf(cli, source, item, { prefix, format }));
+    yield;
+  }
+  entries.push(...addedFiles(cli, o));
 
   const { commit } = source;
   const time = commit === undefined ? currentTime() : commitLinks(cli.repo.objects, commit).time;
@@ -216,7 +226,7 @@ function planArchive(
 }
 
 /** `git archive` */
-export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(cli, args.filter((word) => !LEVEL.test(word)), OPTIONS, USAGE);
   const level = args.filter((word) => LEVEL.test(word)).map((word) => Number(word[1])).at(-1);
   if (o.given("remote")) return fetchArchive(cli, o, level);
@@ -225,23 +235,34 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     return 0;
   }
 
-  const { format, entries, options } = planArchive(cli, o, level);
+  const { format, entries, options } = await runPaced(planArchive(cli, o, level), undefined);
   const output = o.text("output");
   if (o.flag("verbose")) cli.err(joinLines(entries.map(({ path }) => path)));
   if (output !== undefined) cli.redirect(cli.fileArgument(output));
-  printInFormat(cli, format, entries, options);
+  await printInFormat(cli, format, entries, options);
   return 0;
 }
 
-function printInFormat(
+function* passOn(parts: Iterable<Uint8Array>, take: (part: Uint8Array) => void): Steps<void> {
+  for (const part of parts) {
+    take(part);
+    yield;
+  }
+}
+
+async function printInFormat(
   cli: Cli,
   format: string,
   entries: ArchiveEntry[],
   options: ArchiveOptions,
-): void {
+): Promise<void> {
   const parts = (format === "zip" ? writeZip : writeTar)(entries, options);
-  if (format === "zip" || format === "tar") return parts.forEach((part) => cli.out(part));
-  const input = concat([...parts]), { level } = options;
+  const isFinal = format === "zip" || format === "tar";
+  const tar: Uint8Array[] = [];
+  await runPaced(passOn(parts, (part) => isFinal ? cli.out(part) : tar.push(part)), undefined);
+  if (isFinal) return;
+
+  const input = concat(tar), { level } = options;
   const command = cli.config.get(`tar.${format}.command`);
   if (command !== undefined && command !== "git archive gzip") {
     const { code, stdout } = runProgram(
@@ -250,7 +271,13 @@ function printInFormat(
     );
     return code === 0 ? cli.out(stdout) : die(`Cannot write the archive: '${command}' failed`);
   }
-  const packed = zlib().gzipSync(input, { level: level ?? -1 });
+  const packed = await new Promise<Uint8Array>((resolve, reject) =>
+    zlib().gzip(
+      input,
+      { level: level ?? -1 },
+      (error, data) => error ? reject(error) : resolve(data),
+    )
+  );
   // No name and no time, so that the same tree gives the same bytes.
   packed[9] = 3;
   cli.out(packed);

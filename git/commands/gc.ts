@@ -80,6 +80,23 @@ function claim(path: ByteString, isForced: boolean): Disposable {
   return die(`${rival} is running a gc; pass --force if it has ended`);
 }
 
+/** The ends of the runs in this process, by repository. A claim cannot tell them apart. */
+const running = new Map<ByteString, Promise<void>>();
+
+/** Waits for this process's other runs in a repository. The next starts when the result is disposed of. */
+async function takeTurn(commonDir: ByteString): Promise<Disposable> {
+  while (running.has(commonDir)) await running.get(commonDir);
+
+  const { promise, resolve } = Promise.withResolvers<void>();
+  running.set(commonDir, promise);
+  return {
+    [Symbol.dispose]() {
+      running.delete(commonDir);
+      resolve();
+    },
+  };
+}
+
 function isAlive(pid: number): boolean {
   if (pid === Deno.pid) return false;
   try {
@@ -156,6 +173,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (o.rest.length > 0) throw usageError("", usage);
 
   const { config, paths } = cli.repo;
+  using _turn = await takeTurn(paths.commonDir);
   const chores: Chore[] = [
     ...recordChores(cli),
     ...objectChores(cli, o),

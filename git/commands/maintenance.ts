@@ -33,8 +33,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       ]);
       if (code !== 0) return code;
     } else if (task === "pack-refs") packRefs(cli, ["--all", "--prune"]);
-    else if (task === "loose-objects") repack(cli, ["-d", "-q"]);
-    else if (task === "incremental-repack") repack(cli, ["-d", "-q"]);
+    else if (task === "loose-objects") await repack(cli, ["-d", "-q"]);
+    else if (task === "incremental-repack") await repack(cli, ["-d", "-q"]);
     else if (task === "commit-graph") {
       if (cli.config.bool("core.commitgraph", true)) {
         await commitGraph(cli, ["write", "--reachable"]);

@@ -6,6 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
+import { runPaced } from "../history/steps.ts";
 import { prune } from "../verbs/packing/prune.ts";
 
 const OPTIONS: OptionSpecs = [
@@ -17,13 +18,16 @@ const OPTIONS: OptionSpecs = [
 ];
 
 /** `git prune`: removes loose objects that nothing leads to. */
-export function run(cli: Cli, args: ByteString[]): number {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(cli, args, OPTIONS, "git prune [options] [--] [COMMIT_TO_KEEP...]");
-  prune(cli, {
-    keep: o.rest,
-    expire: o.text("expire"),
-    dryRun: o.flag("dry-run"),
-    verbose: o.flag("verbose"),
-  });
+  await runPaced(
+    prune(cli, {
+      keep: o.rest,
+      expire: o.text("expire"),
+      dryRun: o.flag("dry-run"),
+      verbose: o.flag("verbose"),
+    }),
+    undefined,
+  );
   return 0;
 }

@@ -6,6 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "../verbs/option_parser.ts";
+import { runSteps } from "../history/steps.ts";
 import { prunePacked } from "../verbs/packing/prune.ts";
 
 /** `git prune-packed` */
@@ -16,6 +17,6 @@ export function run(cli: Cli, args: ByteString[]): number {
     [{ names: ["n", "dry-run"] }, { names: ["q", "quiet"], unread: "harmless" }],
     "git prune-packed [options]",
   );
-  prunePacked(cli, { dryRun: o.flag("dry-run") });
+  runSteps(prunePacked(cli, { dryRun: o.flag("dry-run") }));
   return 0;
 }

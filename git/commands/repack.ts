@@ -7,6 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { run as multiPackIndex } from "./multi_pack_index.ts";
+import { runPaced } from "../history/steps.ts";
 import { announcePacks, repack } from "../verbs/packing/repack.ts";
 
 const OPTIONS: OptionSpecs = [
@@ -32,28 +33,31 @@ const OPTIONS: OptionSpecs = [
 ];
 
 /** `git repack` */
-export function run(cli: Cli, args: ByteString[]): number {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
     OPTIONS,
     "git repack [options]",
   );
-  repack(cli, {
-    all: o.flag("a") || o.flag("A"),
-    deleteRedundant: o.flag("d"),
-    depth: o.text("depth"),
-    keepPacks: o.list("keep-pack"),
-    keepUnreachable: o.flag("keep-unreachable"),
-    local: o.flag("local"),
-    loosenUnreachable: o.flag("A"),
-    packKeptObjects: o.flag("pack-kept-objects"),
-    quiet: o.flag("quiet"),
-    reuseDeltas: !o.flag("f") && !o.flag("F"),
-    reuseObjects: !o.flag("F"),
-    unpackUnreachable: o.text("unpack-unreachable"),
-    window: o.text("window"),
-  });
+  await runPaced(
+    repack(cli, {
+      all: o.flag("a") || o.flag("A"),
+      deleteRedundant: o.flag("d"),
+      depth: o.text("depth"),
+      keepPacks: o.list("keep-pack"),
+      keepUnreachable: o.flag("keep-unreachable"),
+      local: o.flag("local"),
+      loosenUnreachable: o.flag("A"),
+      packKeptObjects: o.flag("pack-kept-objects"),
+      quiet: o.flag("quiet"),
+      reuseDeltas: !o.flag("f") && !o.flag("F"),
+      reuseObjects: !o.flag("F"),
+      unpackUnreachable: o.text("unpack-unreachable"),
+      window: o.text("window"),
+    }),
+    undefined,
+  );
   if (o.flag("write-midx")) indexAllPacks(cli);
   if (!o.flag("n")) announcePacks(cli);
   return 0;

@@ -25,6 +25,7 @@ import {
   writeFileAtomically,
 } from "../_files.ts";
 import { corrupt, MissingObjectError } from "../errors.ts";
+import { runSteps, type Steps } from "../history/steps.ts";
 import { deflatePieces } from "./_deflate.ts";
 import { DeltaIndex } from "./delta.ts";
 import { FileObjectStore, type Pack } from "./file_object_store.ts";
@@ -982,16 +983,16 @@ export function writePack(
   write: (data: Uint8Array) => void,
   options: PackWriterOptions = {},
 ): PackSummary & { entries: PackIndexEntry[] } {
-  return writeEntries(store, objects, write, options, Infinity);
+  return runSteps(writeEntries(store, objects, write, options, Infinity));
 }
 
-function writeEntries(
+function* writeEntries(
   store: ObjectStore,
   objects: Iterable<PackCandidate>,
   write: (data: Uint8Array) => void,
   options: PackWriterOptions,
   sizeLimit: number,
-): PackSummary & { entries: PackIndexEntry[] } {
+): Steps<PackSummary & { entries: PackIndexEntry[] }> {
   const entries: PackIndexEntry[] = [];
   const take = (entry: PackIndexEntry): void => void entries.push(entry);
   const chunks = packChunksWithEntries(store, objects, options, take, sizeLimit);
@@ -999,6 +1000,7 @@ function writeEntries(
     const next = chunks.next();
     if (next.done) return { ...next.value, entries };
     if (next.value.length > 0) write(next.value);
+    yield;
   }
 }
 
@@ -1028,7 +1030,7 @@ export function writePackFiles(
   let left = [...new Map(Array.from(objects, (object) => [object.id, object])).values()];
   const out: (PackSummary & { path: ByteString })[] = [];
   do {
-    const { written, ids } = writeOnePack(store, left, prefix, options);
+    const { written, ids } = runSteps(writeOnePack(store, left, prefix, options));
     out.push(written);
     left = left.filter(({ id }) => !ids.has(id));
   } while (left.length > 0);
@@ -1042,15 +1044,16 @@ export function writePackFile(
   prefix: ByteString,
   options: Omit<PackFileOptions, "sizeLimit"> = {},
 ): PackSummary & { path: ByteString } {
-  return writeOnePack(store, objects, prefix, options).written;
+  return runSteps(writeOnePack(store, objects, prefix, options)).written;
 }
 
-function writeOnePack(
+/** Writes one pack with its index, in steps. */
+export function* writeOnePack(
   store: ObjectStore,
   objects: Iterable<PackCandidate>,
   prefix: ByteString,
   options: PackFileOptions,
-): { written: PackSummary & { path: ByteString }; ids: Set<ObjectId> } {
+): Steps<{ written: PackSummary & { path: ByteString }; ids: Set<ObjectId> }> {
   const fsync = options.fsync ?? true;
   const directory = directoryName(prefix);
   const temp = temporaryName(`${directory}/tmp_pack_`);
@@ -1062,7 +1065,7 @@ function writeOnePack(
   });
   try {
     let size = 0;
-    let { entries, ...summary } = writeEntries(
+    let { entries, ...summary } = yield* writeEntries(
       store,
       objects,
       (data) => {

@@ -7,6 +7,7 @@ import { decodeText } from "../_bytes.ts";
 import { shallowCommits } from "../merge_base.ts";
 import { Repository } from "../repository.ts";
 import { Context } from "../verbs/context.ts";
+import { runSteps } from "../history/steps.ts";
 import { prune } from "../verbs/packing/prune.ts";
 import { announcePacks, repack } from "../verbs/packing/repack.ts";
 import { tipsOf, writeGraph } from "../verbs/packing/write_graph.ts";
@@ -34,11 +35,13 @@ export function packRepository({ gitDirectory, expiry, sharing }: PackRequest): 
   const context = new Context({ overrides, noPager: true, paginate: false });
   context.adopt(Repository.open(decodeText(gitDirectory), { overrides }));
   try {
-    repack(context, { all: true, loosenUnreachable: true, deleteRedundant: true, local: true });
+    runSteps(
+      repack(context, { all: true, loosenUnreachable: true, deleteRedundant: true, local: true }),
+    );
     announcePacks(context);
 
     context.reopen();
-    prune(context, { expire: expiry });
+    runSteps(prune(context, { expire: expiry }));
     writeFilters(context);
   } finally {
     context.close();

@@ -5,6 +5,7 @@
  */
 import type { ByteString } from "../../_bytes.ts";
 import { listDirectory, removeEmptyDirectory, removeFile, removeTree, stat } from "../../_files.ts";
+import type { Steps } from "../../history/steps.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { type Context, die } from "../context.ts";
 import { objectsInUse, recentObjects } from "./reachable.ts";
@@ -27,19 +28,24 @@ function inventory(root: ByteString): ByteString[] {
 }
 
 /** Narrows the loose objects to those that are old, and that no used, named or young object reaches. */
-function garbageAmong(
+function* garbageAmong(
   context: Context,
   files: ByteString[],
   limit: number,
   kept: ObjectId[],
-): Map<ObjectId, ByteString> {
+): Steps<Map<ObjectId, ByteString>> {
   const garbage = new Map(files.map((file) => [file.replace("/", ""), file]));
   if (garbage.size === 0) return garbage;
 
-  const inUse = new Set(Array.from(objectsInUse(context.repo, kept), ({ id }) => id));
-  for (const id of inUse) garbage.delete(id);
+  const inUse = new Set<ObjectId>();
+  for (const { id } of objectsInUse(context.repo, kept)) {
+    inUse.add(id);
+    garbage.delete(id);
+    yield;
+  }
   if (garbage.size === 0) return garbage;
 
+  // No pause follows: another call could start to use an object between this check and its removal.
   for (const id of recentObjects(context.repo, inUse, limit)) garbage.delete(id);
   return garbage;
 }
@@ -57,10 +63,10 @@ export interface PruneOptions {
 }
 
 /** Removes loose objects that nothing leads to, and the files of unfinished writes. */
-export function prune(
+export function* prune(
   context: Context,
   { keep = [], expire = "now", dryRun, verbose }: PruneOptions,
-): void {
+): Steps<void> {
   const { objects, config, algorithm } = context.repo;
   objects.setReplacements(undefined);
   const kept = keep.map((name) =>
@@ -78,7 +84,7 @@ export function prune(
   const matching = (pattern: RegExp) => files.filter((file) => pattern.test(file));
   const stale = (pattern: RegExp) => matching(pattern).filter(isOld).map(pathOf);
   const loose = matching(new RegExp(`^../[0-9a-f]{${algorithm.hexSize - 2}}$`));
-  const garbage = garbageAmong(context, loose, limit, kept);
+  const garbage = yield* garbageAmong(context, loose, limit, kept);
   const unfinished = stale(/^..\/tmp_obj_/);
 
   for (const path of dryRun ? unfinished : []) {
@@ -98,7 +104,10 @@ export function prune(
 }
 
 /** Removes the loose objects that a pack has too. */
-export function prunePacked(context: Context, { dryRun }: Pick<PruneOptions, "dryRun"> = {}): void {
+export function* prunePacked(
+  context: Context,
+  { dryRun }: Pick<PruneOptions, "dryRun"> = {},
+): Steps<void> {
   const { objects } = context.repo;
   const packs = objects.holdPacks();
   for (const id of [...objects.looseIds(true)]) {
@@ -106,5 +115,6 @@ export function prunePacked(context: Context, { dryRun }: Pick<PruneOptions, "dr
     const path = `${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`;
     if (dryRun) context.out(`rm -f ${path}\n`);
     else removeFile(path);
+    yield;
   }
 }

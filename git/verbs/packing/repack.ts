@@ -13,8 +13,9 @@ import {
   syncDirectory,
 } from "../../_files.ts";
 import type { Pack } from "../../objects/file_object_store.ts";
+import type { Steps } from "../../history/steps.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { type PackWriterOptions, writePackFile } from "../../objects/pack_writer.ts";
+import { type PackWriterOptions, writeOnePack } from "../../objects/pack_writer.ts";
 import { type Context, die } from "../context.ts";
 import { idsInPacks } from "./pack_ids.ts";
 import { objectsInUse, recentObjects } from "./reachable.ts";
@@ -64,12 +65,12 @@ function writerOptions(context: Context, { window, depth }: RepackOptions): Pack
 }
 
 /** Makes loose what is only in packs that go and nothing reaches, unless it is older than `spared` (seconds). */
-function spillOrphans(
+function* spillOrphans(
   context: Context,
   going: readonly Pack[],
   reachable: ReadonlySet<ObjectId>,
   spared: number,
-): void {
+): Steps<void> {
   const { objects } = context.repo;
   const lastSeen = newestCopies(going, reachable);
   const staying = objects.holdPacks().filter((pack) => !going.includes(pack));
@@ -86,6 +87,7 @@ function spillOrphans(
     // `prune` counts the age from this time.
     const path = objects.loosePath(id);
     if (path !== undefined) Deno.utimeSync(nativePath(path), time, time);
+    yield;
   }
 }
 
@@ -129,7 +131,7 @@ function fateOf(
   return options.packKeptObjects ? "copied" : "trusted";
 }
 
-function planOf({ repo, config }: Context, options: RepackOptions): Plan {
+function* planOf({ repo, config }: Context, options: RepackOptions): Steps<Plan> {
   const { objects } = repo;
   const fates = Map.groupBy(
     objects.holdPacks(),
@@ -150,6 +152,7 @@ function planOf({ repo, config }: Context, options: RepackOptions): Plan {
   };
   for (const { id, path } of objectsInUse(repo)) {
     preserve(id, path, trusted);
+    yield;
   }
   if (options.keepUnreachable) {
     for (const id of [...objects.looseIds(true), ...idsInPacks(replaced)]) preserve(id, "", []);
@@ -169,16 +172,16 @@ function deletePacks({ repo }: Context, directory: ByteString, packs: readonly P
 }
 
 /** Makes every new copy before it deletes an old copy. */
-function carryOut(
+function* carryOut(
   context: Context,
   options: RepackOptions,
   { contents, preserved, obsolete }: Plan,
-): void {
+): Steps<void> {
   const { objects, fsync } = context.repo;
   // What nothing reaches becomes loose, until `prune` finds it old enough.
   if (options.loosenUnreachable && options.deleteRedundant) {
     const limit = options.unpackUnreachable;
-    spillOrphans(
+    yield* spillOrphans(
       context,
       obsolete,
       preserved,
@@ -190,16 +193,16 @@ function carryOut(
   makeDirectories(directory);
   const written = contents.length === 0
     ? undefined
-    : writePackFile(objects, contents, `${directory}/pack`, {
+    : (yield* writeOnePack(objects, contents, `${directory}/pack`, {
       ...writerOptions(context, options),
       reuseDeltas: options.reuseDeltas ?? true,
       reuseObjects: options.reuseObjects ?? true,
       fsync,
-    });
+    })).written;
 
   if (options.deleteRedundant) {
     deletePacks(context, directory, obsolete.filter(({ path }) => path !== written?.path));
-    prunePacked(context);
+    yield* prunePacked(context);
     forgetPruned(context.repo);
   }
   if (!written && !options.all && !options.quiet) {
@@ -208,9 +211,9 @@ function carryOut(
 }
 
 /** Combines objects into a new pack. */
-export function repack(context: Context, options: RepackOptions): void {
+export function* repack(context: Context, options: RepackOptions): Steps<void> {
   context.repo.objects.setReplacements(undefined);
-  carryOut(context, options, planOf(context, options));
+  yield* carryOut(context, options, yield* planOf(context, options));
 }
 
 /** Updates the lists for plain file servers, unless `repack.updateServerInfo` is off. */
