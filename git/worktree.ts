@@ -513,20 +513,23 @@ export function switchTree(
     for (const path of submodules ? remove : []) {
       if (index.get(path)?.mode === MODE_GITLINK) submodules!.move(path, undefined);
     }
-    for (const path of present) gate.remove(path);
+    gate.removeEach(present);
     // A file that a sparse checkout left out still takes its empty directory along.
     for (const path of includes && !options.force && !options.discardIndex ? deleted : []) {
       if (!lstat(repository.worktreePath(path))) gate.remove(path);
     }
   }
-  for (const [done, file] of writes.entries()) {
-    options.signal?.throwIfAborted();
-    const entry = checkoutFile(gate, file);
-    const known = index.get(file.path);
-    if (file === known) entry.assumeValid = known.assumeValid;
-    if (hasOwnFlags && known?.skipWorktree) entry.skipWorktree = true;
-    keep.push(entry);
-    options.progress?.(done + 1, writes.length);
+  {
+    using _folders = gate.rememberFolders();
+    for (const [done, file] of writes.entries()) {
+      options.signal?.throwIfAborted();
+      const entry = checkoutFile(gate, file);
+      const known = index.get(file.path);
+      if (file === known) entry.assumeValid = known.assumeValid;
+      if (hasOwnFlags && known?.skipWorktree) entry.skipWorktree = true;
+      keep.push(entry);
+      options.progress?.(done + 1, writes.length);
+    }
   }
   for (const { path, mode, id } of writes) if (isGitlinkMode(mode)) submodules?.move(path, id);
   if (discardsIndex(options)) index.replaceAll(keep);

@@ -9,6 +9,7 @@
 import type { ByteString } from "../_bytes.ts";
 import {
   directoriesAbove,
+  directoryName,
   listDirectory,
   lstat,
   makeDirectories,
@@ -71,6 +72,8 @@ export class WorktreeGate {
   readonly #stored = new Set<ByteString>();
   /** The untracked files that go with a discarded change. */
   readonly #forfeited = new Set<ByteString>();
+  /** The folders that are known to be real ones, during {@linkcode rememberFolders}. */
+  #folders: Set<ByteString> | undefined;
   #knownIndex: GitIndex | undefined;
   #comparer: WorktreeComparer | undefined;
   #rules: IgnoreRules | undefined;
@@ -149,17 +152,29 @@ export class WorktreeGate {
   }
 
   /**
+   * Lets {@linkcode makeRoom} check each folder once, until the result is disposed of. Meanwhile,
+   * the command must remove and rename nothing in any other way.
+   */
+  rememberFolders(): Disposable {
+    this.#folders = new Set();
+    return { [Symbol.dispose]: () => this.#folders = undefined };
+  }
+
+  /**
    * Removes all that is in the way of a new file, and makes the folders above it. For a submodule,
    * a folder stays.
    */
   makeRoom(path: ByteString, mode: number): void {
     const { repository } = this;
     for (const above of directoriesAbove(path)) {
+      if (this.#folders?.has(above)) continue;
       const info = this.#info(above);
-      if (info?.isDirectory) continue;
-      // A link goes too, since it may lead out of the worktree.
-      if (info !== undefined) this.#removeFile(above);
-      makeDirectories(repository.worktreePath(above));
+      if (!info?.isDirectory) {
+        // A link goes too, since it may lead out of the worktree.
+        if (info !== undefined) this.#removeFile(above);
+        makeDirectories(repository.worktreePath(above));
+      }
+      this.#folders?.add(above);
     }
 
     const info = this.#info(path);
@@ -167,18 +182,35 @@ export class WorktreeGate {
     if (!info.isDirectory) this.#removeFile(path);
     else if (!isGitlinkMode(mode)) {
       this.spareCurrentFolder(path);
+      // All are forgotten: where case is ignored, this folder may be known by another spelling.
+      this.#folders?.clear();
       this.removeAll(path);
     }
   }
 
   /** Removes a file or an empty folder, and the folders that this empties, except the current one. */
   remove(path: ByteString): void {
-    if (!isSafePath(path) || linkAbove(this.repository, path) !== undefined) return;
-    const info = this.#info(path);
-    if (info?.isDirectory === false) this.#removeFile(path);
+    this.removeEach([path]);
+  }
 
-    const folders = [...directoriesAbove(path), ...info?.isDirectory ? [path] : []];
-    for (const folder of folders.reverse()) {
+  /** Like {@linkcode remove} for many paths, but looks at each of their folders once. */
+  removeEach(paths: readonly ByteString[]): void {
+    const byFolder = Map.groupBy(paths.filter((path) => isSafePath(path)), directoryName);
+    for (const siblings of byFolder.values()) {
+      if (linkAbove(this.repository, siblings[0]!) !== undefined) continue;
+
+      for (const path of siblings) {
+        const info = this.#info(path);
+        if (info?.isDirectory) this.#removeEmptyFolders([path]);
+        else if (info !== undefined) this.#removeFile(path);
+      }
+      this.#removeEmptyFolders(directoriesAbove(siblings[0]!));
+    }
+  }
+
+  /** Removes nested folders from the innermost on, as long as they are empty. */
+  #removeEmptyFolders(folders: readonly ByteString[]): void {
+    for (const folder of folders.toReversed()) {
       if (this.#holdsCurrentFolder(folder)) return;
       if (!removeEmptyDirectory(this.repository.worktreePath(folder))) return;
     }
