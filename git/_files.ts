@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { isUnlisted, throwIfDenial } from "../_internal/permissions.ts";
+import { builtIn } from "../_internal/built_in.ts";
+import { isPermitted, isUnlisted, throwIfDenial } from "../_internal/permissions.ts";
 import { syncFolderWith } from "../_internal/platform_rules.ts";
 import {
   type ByteString,
@@ -66,6 +67,21 @@ export function readTextIfAny(path: ByteString): ByteString | undefined {
 /** Whether `--allow-read` has a list that lacks a path. The user's files there do not count. */
 export function isOutOfReach(path: ByteString): boolean {
   return isUnlisted({ name: "read", path: nativePath(path) });
+}
+
+let existsSync: ((path: string) => boolean) | undefined;
+
+/**
+ * Whether an optional file is absent, found without the error that costs 25 times the lookup. After
+ * `false`, the file may still be absent. A dangling link, or a file in a folder that the user may
+ * not enter, counts as absent. A single command does not ask, since `node:fs` is slow to load.
+ */
+export function isKnownAbsent(path: ByteString): boolean {
+  if (!currentProcess().isLongLived || isRawName(path)) return false;
+
+  existsSync ??= builtIn("node:fs")?.existsSync;
+  const native = nativePath(path);
+  return existsSync?.(native) === false && isPermitted({ name: "read", path: native });
 }
 
 /** Whether an error says that nothing is at a path. */

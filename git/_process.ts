@@ -35,6 +35,8 @@ export interface Process {
   http?: object | undefined;
   /** Whether an ignored file counts as work, which only force may overwrite. Git overwrites it. */
   keepsIgnoredFiles?: boolean | undefined;
+  /** Whether more calls are likely to follow in this program, so that caches pay. */
+  isLongLived?: boolean | undefined;
 }
 
 function writerOf(stream: "stdout" | "stderr"): (data: Uint8Array) => void {
@@ -88,6 +90,7 @@ export interface ProcessOptions {
   beforeLazyFetch?: Process["beforeLazyFetch"];
   http?: Process["http"];
   keepsIgnoredFiles?: boolean;
+  isLongLived?: boolean;
 }
 
 /** Calls `run` in a process of its own, without starting one. */
@@ -128,6 +131,7 @@ export function withProcess<T>(options: ProcessOptions, run: () => T): T {
     beforeLazyFetch: options.beforeLazyFetch,
     http: options.http,
     keepsIgnoredFiles: options.keepsIgnoredFiles ?? parent.keepsIgnoredFiles,
+    isLongLived: options.isLongLived ?? parent.isLongLived,
     isTerminal: (stream) => !redirected.has(stream) && parent.isTerminal(stream),
   }, run);
 }

@@ -240,6 +240,9 @@ const QUERIES = new Set([
  * one instance run in order, except that reads pass a write that waits for a lock which is over a
  * second old. No editor or prompt opens, and nothing needs closing.
  *
+ * Packs and commits that were read stay in a bounded cache, which all instances share. Each call
+ * notices what other processes have changed, and no file stays open between calls.
+ *
  * A long `log()`, `blame()` or `readFiles()` lets later calls start, which do not change its result.
  *
  * Methods reject with {@linkcode GitError}, whose message is Git's.
@@ -440,6 +443,7 @@ export class Git {
     return this.#enter(kind, {
       cwd,
       keepsIgnoredFiles: true,
+      isLongLived: true,
       out: (data) => out += toByteString(data),
       err: (data) => err += toByteString(data),
     }, async () => {
@@ -528,7 +532,7 @@ export class Git {
     const kind = QUERIES.has(args[0]!) ? "read" : "write";
     const outcome = READERS.has(args[0]!)
       ? await this.#read(repeatable((context) => this.#command(args, input, context)))
-      : await this.#enter(kind, {}, async () => {
+      : await this.#enter(kind, { isLongLived: kind === "read" }, async () => {
         // A command such as `prune` could delete the objects of an earlier read.
         if (kind === "write") await this.#queue.longReadsEnded();
         return this.#command(args, input);

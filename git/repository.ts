@@ -168,7 +168,7 @@ export class Repository {
       alternates: (this.environment.get("GIT_ALTERNATE_OBJECT_DIRECTORIES") ?? "").split(":")
         .filter((path) => path !== ""),
       compression: this.config.int("core.loosecompression") ??
-        this.config.int("core.compression") ?? -1,
+        this.config.int("core.compression"),
       bigFileThreshold: parseInt64(this.config.entry("core.bigfilethreshold")?.value ?? ""),
     };
     this.objects = new FileObjectStore(

@@ -6,8 +6,9 @@
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { reencodeCommit } from "../text/encoding.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { readCommit } from "../objects/object_store.ts";
-import { parseSignature } from "../objects/objects.ts";
+import { CommitMemo } from "../objects/_commit_memo.ts";
+import { readTyped } from "../objects/object_store.ts";
+import { type Commit, parseCommit, parseSignature } from "../objects/objects.ts";
 import type { Mailmap } from "../mailmap.ts";
 import type { Repository } from "../repository.ts";
 import { FollowedFile } from "../history/followed_file.ts";
@@ -74,9 +75,27 @@ function personOf(signature: ByteString): CommitSummary["author"] {
   return { name: decodeText(name), email: decodeText(email), date: new Date(time * 1000) };
 }
 
+const summaries = new CommitMemo<LoggedCommit>();
+
 /** Reads a commit as text. */
 export function summaryOf({ objects }: Repository, id: ObjectId, mailmap?: Mailmap): LoggedCommit {
-  const { parents, author, committer, message } = reencodeCommit(readCommit(objects, id), "UTF-8");
+  const data = readTyped(objects, id, "commit");
+  const parse = () => summarize(id, parseCommit(data, objects.algorithm), mailmap);
+  if (mailmap !== undefined) return parse();
+
+  // The caller may change its copy.
+  const { parents, author, committer, message } = summaries.get(id, data, parse);
+  return {
+    id,
+    parents: [...parents],
+    author: { ...author, date: new Date(author.date.getTime()) },
+    committer: { ...committer, date: new Date(committer.date.getTime()) },
+    message,
+  };
+}
+
+function summarize(id: ObjectId, commit: Commit, mailmap: Mailmap | undefined): LoggedCommit {
+  const { parents, author, committer, message } = reencodeCommit(commit, "UTF-8");
   return {
     id,
     parents: [...parents],

@@ -14,7 +14,8 @@ let smallObjectsLeft = 32;
 
 /** A zlib stream of `data`. */
 export function deflateObject(data: Uint8Array, level: number): Uint8Array {
-  const small = level === -1 && data.length <= MAX_SMALL_BYTES && !zlibLoaded();
+  const isDefault = level === 1 || level === -1;
+  const small = isDefault && data.length <= MAX_SMALL_BYTES && !zlibLoaded();
   return small && smallObjectsLeft-- > 0 ? deflateFixed(data) : zlib().deflateSync(data, { level });
 }
 

@@ -13,6 +13,7 @@ import {
   inFolder,
   isAbsolute,
   isDirectory,
+  isKnownAbsent,
   isMissing,
   joinPath,
   listDirectory,
@@ -30,6 +31,7 @@ import {
 } from "../_files.ts";
 import { corrupt, GitError } from "../errors.ts";
 import { deflateObject } from "./_deflate.ts";
+import { keepOrClose, resumeOrOpen } from "./_idle_files.ts";
 import { inflateInto } from "./inflate.ts";
 import { CommitGraph } from "./commit_graph.ts";
 import {
@@ -55,6 +57,7 @@ import {
   MAX_OBJECT_SIZE,
   PACK_TYPES,
   PackFile,
+  ResumablePackFile,
   WindowedFile,
 } from "./pack_file.ts";
 import { PackIndex } from "./pack_index.ts";
@@ -77,6 +80,12 @@ export class Pack {
   #index: PackIndex | undefined;
   #file: PackFile | undefined;
   #isCruft: boolean | undefined;
+  /**
+   * Whether what was read outlasts `close()`, for the next user of the same files.
+   *
+   * @internal
+   */
+  keepsContents = false;
 
   /** Names a pack; nothing is opened yet. */
   constructor(path: ByteString, modified: number, algorithm: HashAlgorithm) {
@@ -97,14 +106,25 @@ export class Pack {
 
   /** The index. */
   get index(): PackIndex {
-    return this.#index ??= PackIndex.open(`${this.path}.idx`, this.#algorithm);
+    return this.#index ??= this.#openIndex(`${this.path}.idx`, this.#algorithm);
+  }
+
+  #openIndex(path: ByteString, algorithm: HashAlgorithm): PackIndex {
+    if (!this.keepsContents) return PackIndex.open(path, algorithm);
+    return resumeOrOpen(path, algorithm.name, (file, size) => new PackIndex(file, size, algorithm));
+  }
+
+  #openFile(path: ByteString, algorithm: HashAlgorithm): PackFile {
+    if (!this.keepsContents) return PackFile.open(path, algorithm);
+    const create = (file: Deno.FsFile) => new ResumablePackFile(new WindowedFile(file), algorithm);
+    return resumeOrOpen(path, algorithm.name, create);
   }
 
   /** The pack. Throws when index and pack do not belong together. */
   get file(): PackFile {
     if (this.#file === undefined) {
       const { index } = this;
-      const file = PackFile.open(`${this.path}.pack`, this.#algorithm);
+      const file = this.#openFile(`${this.path}.pack`, this.#algorithm);
       const trailer = file.source.read(
         file.size - this.#algorithm.rawSize,
         this.#algorithm.rawSize,
@@ -146,8 +166,9 @@ export class Pack {
 
   /** Closes both files. */
   close(): void {
-    this.#index?.close();
-    this.#file?.close();
+    if (this.#index !== undefined) keepOrClose(this.#index);
+    if (this.#file instanceof ResumablePackFile) keepOrClose(this.#file);
+    else this.#file?.close();
     this.#index = undefined;
     this.#file = undefined;
   }
@@ -161,8 +182,8 @@ export class Pack {
 export interface FileObjectStoreOptions {
   /** Flush what is written to disk before it counts as written. Default `true`. */
   fsync?: boolean;
-  /** Zlib level for loose objects, -1 to 9. Default -1. */
-  compression?: number;
+  /** Zlib level for loose objects, -1 to 9. Default 1, as in Git. */
+  compression?: number | undefined;
   /** `core.bigFileThreshold` (bytes): larger blobs are not made into deltas. Default 512 MiB. */
   bigFileThreshold?: number | undefined;
   /** More object directories to read from. @default {none} */
@@ -171,6 +192,8 @@ export interface FileObjectStoreOptions {
   onMissing?: (id: ObjectId) => boolean;
 }
 
+/** The default of `core.looseCompression`, by git-config(1). */
+const LOOSE_COMPRESSION = 1;
 const MAX_ALTERNATE_DEPTH = 5;
 const LONGEST_REPLACEMENT_CHAIN = 5;
 /** How many bytes of a loose object are looked at for its header. */
@@ -241,6 +264,12 @@ export class FileObjectStore implements ObjectStore {
   readonly algorithm: HashAlgorithm;
   /** The object directory that is written to. */
   readonly directory: ByteString;
+  /**
+   * Whether what is read from packs outlasts `close()`, for the next store of the same directory.
+   *
+   * @internal
+   */
+  keepsPackContents = false;
   readonly #options: FileObjectStoreOptions;
   #directories: ByteString[] | undefined;
   #packs: Pack[] | undefined;
@@ -403,7 +432,9 @@ export class FileObjectStore implements ObjectStore {
         this.#hasLostPack ||= !exists(`${path}.pack`);
         continue;
       }
-      packs.push(known.get(path) ?? new Pack(path, modified, this.algorithm));
+      const pack = known.get(path) ?? new Pack(path, modified, this.algorithm);
+      pack.keepsContents = this.keepsPackContents;
+      packs.push(pack);
       known.delete(path);
     }
 
@@ -546,7 +577,7 @@ export class FileObjectStore implements ObjectStore {
   loosePath(id: ObjectId): ByteString | undefined {
     for (const directory of this.directories()) {
       const path = `${directory}/${id.slice(0, 2)}/${id.slice(2)}`;
-      if (stat(path) !== undefined) return path;
+      if (!isKnownAbsent(path) && stat(path) !== undefined) return path;
     }
     return undefined;
   }
@@ -769,7 +800,7 @@ export class FileObjectStore implements ObjectStore {
     try {
       try {
         const deflater = zlib().createDeflate({
-          level: this.#options.compression ?? -1,
+          level: this.#options.compression ?? LOOSE_COMPRESSION,
           chunkSize: PIECE_SIZE,
         });
         const input = async function* (): AsyncGenerator<Uint8Array> {
@@ -911,7 +942,7 @@ export class FileObjectStore implements ObjectStore {
     const whole = new Uint8Array(header.length + data.length);
     whole.set(header);
     whole.set(data, header.length);
-    const level = this.#options.compression ?? -1;
+    const level = this.#options.compression ?? LOOSE_COMPRESSION;
     const packed = deflateObject(whole, level);
     const directory = `${this.directory}/${id.slice(0, 2)}`;
     const path = `${directory}/${id.slice(2)}`;
@@ -943,10 +974,32 @@ export class FileObjectStore implements ObjectStore {
       removeFile(temp);
       throw error;
     }
-    if (this.#options.fsync !== false) {
-      syncIfAny(directory);
-      if (made) syncDirectory(this.directory);
-    }
+    if (this.#options.fsync === false) return;
+
+    using _syncs = this.deferFolderSyncs();
+    this.#unsynced!.add(directory);
+    if (made) this.#unsynced!.add(this.directory);
+  }
+
+  /** The folders with new entries, while their syncs are deferred. */
+  #unsynced: Set<ByteString> | undefined;
+
+  /**
+   * Syncs each folder of new loose objects once, when the result is disposed of. Until then, no ref
+   * or index may name those objects.
+   *
+   * @internal
+   */
+  deferFolderSyncs(): Disposable | undefined {
+    if (this.#unsynced !== undefined) return undefined;
+
+    const folders = this.#unsynced = new Set<ByteString>();
+    return {
+      [Symbol.dispose]: () => {
+        this.#unsynced = undefined;
+        for (const folder of folders) syncIfAny(folder);
+      },
+    };
   }
 
   /** Listings of the directories of loose objects, by path, with when they had been changed. */

@@ -66,6 +66,7 @@ export class ObjectBatch implements ObjectStore {
   /** Writes what is pending. */
   flush(): void {
     if (this.#pending.size <= this.#options.unpackLimit) {
+      using _syncs = this.#store.deferFolderSyncs();
       for (const [id, { type, data }] of this.#pending) this.#store.writeLoose(id, type, data);
     } else {
       const directory = `${this.#store.directory}/pack`;

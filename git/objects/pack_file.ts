@@ -59,14 +59,15 @@ export interface ByteSource {
 /** A file read through windows. */
 export class WindowedFile implements ByteSource {
   readonly size: number;
-  readonly #file: Deno.FsFile;
+  #file: Deno.FsFile;
+  #isSuspended = false;
   #windows = new Map<number, Uint8Array>();
   #lastIndex = -1;
   #last: Uint8Array = new Uint8Array(0);
 
-  /** Opens a pack from a source of bytes. */
-  constructor(path: ByteString) {
-    this.#file = Deno.openSync(nativePath(path), { read: true });
+  /** Opens the file at a path, or takes over an open one. */
+  constructor(file: ByteString | Deno.FsFile) {
+    this.#file = typeof file === "string" ? Deno.openSync(nativePath(file), { read: true }) : file;
     this.size = this.#file.statSync().size;
   }
 
@@ -112,9 +113,22 @@ export class WindowedFile implements ByteSource {
     return out;
   }
 
+  /** Closes the descriptor, and returns the size of the windows that stay (bytes). */
+  suspend(): number {
+    this.#file.close();
+    this.#isSuspended = true;
+    return Math.min(this.size, this.#windows.size * WINDOW);
+  }
+
+  /** Goes on with a new descriptor of the same file. */
+  resume(file: Deno.FsFile): void {
+    this.#file = file;
+    this.#isSuspended = false;
+  }
+
   close(): void {
     this.#windows.clear();
-    this.#file.close();
+    if (!this.#isSuspended) this.#file.close();
   }
 }
 
@@ -476,5 +490,16 @@ export class PackFile {
   close(): void {
     baseCache.drop(this.#cached);
     this.#source.close();
+  }
+}
+
+/** A pack on disk whose windows and unpacked objects can outlast its descriptor. */
+export class ResumablePackFile extends PackFile {
+  suspend(): number {
+    return (this.source as WindowedFile).suspend();
+  }
+
+  resume(file: Deno.FsFile): void {
+    (this.source as WindowedFile).resume(file);
   }
 }

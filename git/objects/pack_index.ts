@@ -234,7 +234,7 @@ export class PackIndex {
   /** How many objects it lists. */
   readonly count: number;
   readonly #algorithm: HashAlgorithm;
-  readonly #file: Deno.FsFile | undefined;
+  #file: Deno.FsFile | undefined;
   readonly #size: number;
   readonly #fanout: Uint32Array;
   readonly #wanted: Uint8Array;
@@ -454,6 +454,18 @@ export class PackIndex {
       }
     } else for (let i = 0; i < out.length; i++) out[i] = this.offset(i);
     return out;
+  }
+
+  /** Closes the descriptor, and returns about how many bytes stay in memory. */
+  suspend(): number {
+    this.close();
+    this.#file = undefined;
+    return this.#whole?.length ?? Math.ceil(this.#size * this.#buckets.size / 256);
+  }
+
+  /** Goes on with a new descriptor of the same file. */
+  resume(file: Deno.FsFile): void {
+    this.#file = file;
   }
 
   /** Closes the file. */

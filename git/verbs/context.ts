@@ -361,6 +361,7 @@ export class Context {
   /** Connects the repository to standard error, to its remotes and to the hook that sees refs change. */
   #attach(): void {
     commandPromisor(this);
+    this.#repository!.objects.keepsPackContents = currentProcess().isLongLived ?? false;
     this.#repository!.currentFolder = this.#currentFolder;
     this.#repository!.onWarning = (message) => this.warn(message);
     this.#repository!.onMissingLfsObjects = (blobs) =>

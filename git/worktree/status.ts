@@ -9,6 +9,7 @@ import { unlessDenied } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
 import {
   isAbsolute,
+  isKnownAbsent,
   isOutOfReach,
   listDirectory,
   lstat,
@@ -791,7 +792,10 @@ export function ignoreRulesOf(repository: Repository, index?: GitIndex): IgnoreR
     ? undefined
     : expandHome(configured, home);
   const rules = new IgnoreRules(
-    (path) => readTextIfAny(repository.worktreePath(path)) ?? skipped(path),
+    (path) => {
+      const full = repository.worktreePath(path);
+      return (isKnownAbsent(full) ? undefined : readTextIfAny(full)) ?? skipped(path);
+    },
     repository.config.bool("core.ignorecase", false),
   );
   if (globalPath !== undefined) rules.addFile(globalPath);
@@ -878,6 +882,7 @@ function refreshCacheTree(
     for (const inner of openFolder(folder, entries)) if (!isCurrent(inner)) stale.push(inner);
   }
 
+  using _syncs = objects.deferFolderSyncs();
   // Backwards, each folder comes after those in it.
   const emptyId = hashObject(algorithm, "tree", new Uint8Array());
   for (const folder of stale.reverse()) {

@@ -5,7 +5,14 @@
  */
 import { concat, equals } from "@std/bytes";
 import { type ByteString, fromByteString, shellQuote, toByteString } from "../_bytes.ts";
-import { isOutOfReach, lstat, readFileIfAny, readPieces, readTextIfAny } from "../_files.ts";
+import {
+  isKnownAbsent,
+  isOutOfReach,
+  lstat,
+  readFileIfAny,
+  readPieces,
+  readTextIfAny,
+} from "../_files.ts";
 import { runProgram, shellCommand } from "../system/program.ts";
 import { isRawName } from "../system/raw_names.ts";
 import { Attributes, type AttributeValue } from "./attributes.ts";
@@ -71,7 +78,7 @@ export function attributesFrom(
 function attributesFile(repository: Repository, path: ByteString): Uint8Array | undefined {
   if (repository.bare) return undefined;
   const full = repository.worktreePath(path);
-  if (lstat(full)?.isFile) return readFileIfAny(full);
+  if (!isKnownAbsent(full) && lstat(full)?.isFile) return readFileIfAny(full);
   return recentIndexes.has(repository) ? stagedContent(repository, path) : undefined;
 }
 
