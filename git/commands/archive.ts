@@ -11,7 +11,7 @@ import { isExecutable, runProgram, shellCommand } from "../system/program.ts";
 import { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "../archive.ts";
 import type { Attributes } from "../worktree/attributes.ts";
 import { currentTime } from "../text/date.ts";
-import { runPaced, type Steps } from "../history/steps.ts";
+import { Pacer, runPaced, type Steps } from "../history/steps.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -69,6 +69,7 @@ const OPTIONS: OptionSpecs = [
 const USAGE =
   "git archive [options] TREE [PATH...]\n       git archive [--remote REPOSITORY] --list";
 const LEVEL = /^-\d$/;
+const GZIP_PIECE_BYTES = 1 << 17;
 
 /** The tree to archive. In a subfolder of the worktree, that is only the subfolder. */
 interface Source {
@@ -271,16 +272,24 @@ async function printInFormat(
     );
     return code === 0 ? cli.out(stdout) : die(`Cannot write the archive: '${command}' failed`);
   }
-  const packed = await new Promise<Uint8Array>((resolve, reject) =>
-    zlib().gzip(
-      input,
-      { level: level ?? -1 },
-      (error, data) => error ? reject(error) : resolve(data),
-    )
-  );
+  const packed = await gzipPaced(input, level ?? -1);
   // No name and no time, so that the same tree gives the same bytes.
   packed[9] = 3;
   cli.out(packed);
+}
+
+/** Compresses piece by piece. Deno's `gzip()` blocks the event loop, although it takes a callback. */
+async function gzipPaced(input: Uint8Array, level: number): Promise<Uint8Array> {
+  const gzip = zlib().createGzip({ level });
+  const output = Array.fromAsync<Uint8Array>(gzip);
+  const pacer = new Pacer();
+  for (let at = 0; at < input.length; at += GZIP_PIECE_BYTES) {
+    await new Promise((resolve) => gzip.write(input.subarray(at, at + GZIP_PIECE_BYTES), resolve));
+    if (pacer.step()) await pacer.pause();
+  }
+
+  gzip.end();
+  return concat(await output);
 }
 
 /** Files from outside the tree; each has the last prefix that was given before it. */

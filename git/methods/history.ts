@@ -6,7 +6,7 @@
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { reencodeCommit } from "../text/encoding.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { CommitMemo } from "../objects/_commit_memo.ts";
+import { CommitMemo } from "../objects/commit_memo.ts";
 import { readTyped } from "../objects/object_store.ts";
 import { type Commit, parseCommit, parseSignature } from "../objects/objects.ts";
 import type { Mailmap } from "../mailmap.ts";

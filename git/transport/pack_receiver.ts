@@ -6,7 +6,7 @@
  */
 import { concat } from "@std/bytes";
 import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
-import { PackLinks } from "../objects/_pack_links.ts";
+import { PackLinks } from "../objects/pack_links.ts";
 import type { ObjectCheckerOptions } from "../objects/fsck.ts";
 import { sealPack } from "../objects/pack_writer.ts";
 import { zlib } from "../system/builtins.ts";

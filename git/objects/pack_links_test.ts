@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { concat } from "@std/bytes";
 import { fromByteString } from "../_bytes.ts";
-import { PackLinks } from "./_pack_links.ts";
+import { PackLinks } from "./pack_links.ts";
 import { SHA1 } from "./hash_algorithm.ts";
 import { indexPack } from "./index_pack.ts";
 import { MemoryObjectStore } from "./object_store.ts";
