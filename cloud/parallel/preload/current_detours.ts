@@ -1,7 +1,6 @@
 import { Socket } from "node:net";
 import type { Target } from "./connect_arguments.ts";
 import type { Detour } from "./detours.ts";
-import type { Child } from "./unled_programs.ts";
 
 /** Jest hides the real `globalThis` and `process.env` from tests, but not the built-in modules. */
 const KEY: unique symbol = Symbol.for("groundwork.detours") as never;
@@ -30,4 +29,14 @@ export function currentDetours(): CurrentDetours | undefined {
 
 export function announceDetours(detours: CurrentDetours): void {
   holder[KEY] = detours;
+}
+
+/** A process that is about to start. */
+export interface Child {
+  readonly command: readonly string[];
+  readonly cwd: string | URL | undefined;
+  /** Its `PATH`. */
+  readonly path: string | undefined;
+  /** The clients that the caller leads past taken ports in the command itself, though not in its scripts. */
+  readonly led?: readonly string[] | undefined;
 }

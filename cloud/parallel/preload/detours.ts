@@ -5,6 +5,7 @@ import { resolve as resolvePath } from "node:path";
 import { refuseConnection, type Target, targetOf, withTarget } from "./connect_arguments.ts";
 import {
   announceDetours,
+  type Child,
   type CurrentDetours,
   currentDetours,
   type PortsByKey,
@@ -13,7 +14,7 @@ import { currentRun } from "./current_run.ts";
 import { hasListener, isOwnAddress, watchListeners } from "./own_addresses.ts";
 import { isPermitted, readVariable } from "./permissions.ts";
 import { readFileSync, statSync, writeFileSync } from "./real_files.ts";
-import { type Child, findUnledProgram, type ProgramRules } from "./unled_programs.ts";
+import { findUnledProgram, type ProgramRules } from "./unled_programs.ts";
 import { markOf, programMarkOf, PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
 
 const { lookup } = dns;

@@ -1,5 +1,6 @@
 /** Finds the programs in a child process that follow no detours, and so could reach another program's port. */
 import { basename, delimiter, resolve, sep } from "node:path";
+import type { Child } from "./current_detours.ts";
 import { isPermitted } from "./permissions.ts";
 import { readFileSync, statSync } from "./real_files.ts";
 
@@ -28,16 +29,6 @@ export interface ProgramRules {
   readonly approved: readonly string[];
   /** The project's folder. A native program in it could connect anywhere. */
   readonly root: string;
-}
-
-/** A process that is about to start. */
-export interface Child {
-  readonly command: readonly string[];
-  readonly cwd: string | URL | undefined;
-  /** Its `PATH`. */
-  readonly path: string | undefined;
-  /** The clients that the caller leads past taken ports in the command itself, though not in its scripts. */
-  readonly led?: readonly string[] | undefined;
 }
 
 /** Returns the words of each command in a shell's text. */
@@ -92,7 +83,8 @@ class Search {
     if (this.#led.includes(name)) return undefined;
     if (args.length === 1 && args[0] === "--version") return undefined;
 
-    if (new RegExp(unled).test(name)) return name;
+    // A variable could name any program.
+    if (name.includes("$") || new RegExp(unled).test(name)) return name;
     if (new RegExp(clients).test(name)) return mayHavePort.test(args.join(" ")) ? name : undefined;
     return SHELL.test(name) ? this.#inShell(args, depth) : this.#inFile(program, depth);
   }
@@ -126,7 +118,10 @@ class Search {
       const isOwn = path.startsWith(this.#rules.root + sep) && !path.includes("node_modules");
       return isOwn ? basename(path) : undefined;
     }
-    return undefined;
+    // After a `cd` to a computed folder, the file is unknown.
+    return this.#cwd.includes("$") && program.includes("/") && !/^[/$]/.test(program)
+      ? program
+      : undefined;
   }
 }
 
