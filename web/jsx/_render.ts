@@ -10,8 +10,12 @@ import {
   keepFirstNewline,
   toText,
 } from "../template/escaping.ts";
-import { SafeContent } from "../template/safe_content.ts";
-import { AFTER_INPUT, type ControlProps, SELECT_END } from "../template/select_end.ts";
+import {
+  AFTER_INPUT,
+  type ControlProps,
+  SafeContent,
+  SELECT_END,
+} from "../template/safe_content.ts";
 import type { Attribute, TagNode, TemplateNode } from "./_parse_template.ts";
 import { attributesOf, planOf } from "./_plan.ts";
 import { contextIn, rawText } from "./_raw_text.ts";

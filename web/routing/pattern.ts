@@ -10,11 +10,11 @@
  * ```
  *
  * A literal is percent-decoded once, as paths are, so `/caf%C3%A9` and `/café` are one pattern and
- * `/%3Aid` is a literal colon. `parameter_syntax.ts` says which colons begin a parameter. A `*`
+ * `/%3Aid` is a literal colon. `path_params.ts` says which colons begin a parameter. A `*`
  * before the last segment is a parameter without a name.
  */
 import { messageOf } from "../../_internal/message_of.ts";
-import { PARAMETER } from "./parameter_syntax.ts";
+import { PARAMETER } from "./path_params.ts";
 
 /** Longest pattern in UTF-16 units. */
 export const MAX_PATTERN_LENGTH = 2048;
