@@ -4,8 +4,8 @@ import type { DatabaseView } from "./database_view.ts";
 type Dialect = DatabaseView["dialect"];
 
 export const INTEGER = /^(?:small|big|tiny)?int(?:eger|\d)?$/i;
-export const DECIMAL = /^(?:numeric|decimal)[^[]*$/i;
-export const FLOAT = /^(?:real|double|float)[^[]*$/i;
+export const DECIMAL = /^(?:numeric|decimal)\b[^[]*$/i;
+export const FLOAT = /^(?:real|double|float\d*)\b[^[]*$/i;
 /** The forms that SQLite's date functions read: ISO 8601, or a count of days or seconds. Or nothing. */
 export const SQLITE_TIME: string = String
   .raw`^(\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?|-?\d+(\.\d+)?)?$`;
@@ -13,6 +13,7 @@ export const SQLITE_TIME: string = String
 const DATE_TYPE = /^(?:date|datetime|timestamp|timestamptz|(?:date|ts|tstz)(?:multi)?range)\b/i;
 const YEAR_NOT_FIRST = /(?<![\d./:-])\d\d?(?<mark>[./ -]) ?\d\d?\k<mark> ?\d+/;
 const NUMBER = /^\s*[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?\s*$/i;
+const NOT_FINITE = /^\s*[+-]?(?:nan|inf|infinity)\s*$/i;
 const WHOLE_NUMBER = /^\s*[+-]?\d+\s*$/;
 /** PostgreSQL drops every comma in `money`. */
 const DECIMAL_COMMA = /,(?!\d{3}(?!\d))/;
@@ -48,20 +49,21 @@ export function checkOperand(dialect: Dialect, type: string, text: string): void
     );
   }
 
-  const isMisread = dialect === "sqlite"
-    ? isNumberType(type) && !NUMBER.test(text)
-    : type === "money" && DECIMAL_COMMA.test(text);
+  const isPostgres = dialect === "postgres";
+  const isMisread = isNumberType(type)
+    ? !NUMBER.test(text) && !(isPostgres && NOT_FINITE.test(text))
+    : isPostgres && type === "money" && DECIMAL_COMMA.test(text);
   if (isMisread) throw new Error(`"${text}" is not a number in the form 1234.5.`);
 }
 
 /** Checks a text that is written to a column of this type. SQLite itself would store any. */
 export function checkCell(dialect: Dialect, type: string, text: string): void {
   checkOperand(dialect, type, text);
-  if (dialect !== "sqlite") return;
-
   if (INTEGER.test(type) && !WHOLE_NUMBER.test(text)) {
     throw new Error(`"${text}" is not a whole number.`);
   }
+  if (dialect !== "sqlite") return;
+
   if (isNumberType(type) && !FLOAT.test(type) && !isHeld(text)) {
     throw new Error(`SQLite would round ${text}.`);
   }

@@ -23,6 +23,7 @@ const PREVIEW_ROWS = 10;
 /** The number of lines that the form offers for the header. */
 const HEADER_LINES = 50;
 const DUPLICATE_COLUMN = "42701";
+const INVALID_TEXT = "22P02";
 const BATCH_ROWS = 500;
 const REFUSED_FOR_SQLITE = new RegExp(`^value for domain .*"${HELD_CHECK}"`);
 const ADDED_KEYS = {
@@ -152,6 +153,14 @@ async function openCsv(
     await create("detected", fields);
     return fields;
   };
+  /** Detection does not say where a number is ambiguous, but a scan of the file does. */
+  const scanWithoutDecimalMark = async (): Promise<void> => {
+    options["decimal"] = ",";
+    const fields = await detect("with_mark");
+    options["decimal"] = "";
+    await create("without_mark", fields);
+    await session.query("SELECT count(without_mark::text) FROM without_mark");
+  };
   const survey: Survey = async (reading, conditions) => {
     if (conditions.length === 0) return [];
     const list = conditions.map((condition) => `(${condition}) IS NOT FALSE`);
@@ -162,9 +171,11 @@ async function openCsv(
   };
 
   await session.query(`SET TimeZone = 'UTC'; ${dialect === "sqlite" ? SQLITE_TYPES : ""}`);
-  const fields = await detect("detected").catch((error) => {
-    if (error.code !== DUPLICATE_COLUMN) throw error;
-    return detectWithEqualNames();
+  const fields = await detect("detected").catch(async (error) => {
+    if (error.code === DUPLICATE_COLUMN) return await detectWithEqualNames();
+    if (error.code !== INVALID_TEXT) throw error;
+    const located = await scanWithoutDecimalMark().catch((error) => error);
+    throw located?.code === INVALID_TEXT ? located : error;
   });
   await create("texts", fields.map(({ name }) => ({ name, type: "text" })));
 

@@ -26,7 +26,13 @@ async function openConsole(cleanup: AsyncDisposableStack, ...others: Service[]) 
 }
 
 /** Types into a cell. Rows and columns count from 1. */
-async function editCell(user: User, row: number, column: number, text: string): Promise<void> {
+async function editCell(
+  user: User,
+  row: number,
+  column: number,
+  text: string,
+  stored = text,
+): Promise<void> {
   const cell = `#rows tbody tr:nth-child(${row}) td:nth-child(${column + 1})`;
   await user.page.evaluate(
     `${find(cell)}.dispatchEvent(new MouseEvent("dblclick", { bubbles: true }))`,
@@ -34,7 +40,7 @@ async function editCell(user: User, row: number, column: number, text: string): 
   await user.page.waitFor(find(".cell-editor textarea"));
   await user.types(text);
   await user.presses("Enter");
-  await user.sees(cell, new RegExp(`^${text}$`));
+  await user.sees(cell, new RegExp(`^${stored}$`));
   await user.page.waitFor(`!${find(".cell-editor")}`);
 }
 
@@ -93,6 +99,19 @@ ifAllowed.test("editing tables in the console (needs Chromium)", OPTIONS, async 
     });
   }
 
+  await t.step("a rounded cell says what was stored, until the next edit", async () => {
+    const statement = "CREATE TABLE prices AS SELECT 1 AS n, 1::numeric(10, 2) AS m";
+    const body = new URLSearchParams({ statement });
+    await (await fetch(`${url}sql`, { method: "POST", body })).text();
+    await page.navigate(`${url}sql?table=prices`);
+    await editCell(user, 1, 2, "1.234", "1.23");
+    await user.sees("#grid-status", /^Saved m as 1\.23\.$/);
+    await editCell(user, 1, 1, "2");
+    await user.sees("#grid-status", /^Saved n\.$/);
+    await user.presses("Enter");
+    await user.sees("#grid-status", /^$/);
+  });
+
   await t.step("a preview outlasts that of another tab", async () => {
     await page.navigate(`${url}sql?view=import`);
     await user.chooses("#file", "towns.csv", "town\nKöln\n");
@@ -131,7 +150,8 @@ ifAllowed.test("editing keys in the console (needs Chromium)", OPTIONS, async (t
   await t.step("Expire needs seconds, and keeps unsaved text", async () => {
     await show("SET k old EX 1000");
     assertEquals(await send("expire"), ["Enter the seconds until the key expires."]);
-    await send("expire", { "#value": "draft", "[name=seconds]": "7200" });
+    const fields = { "#value": "draft", "[name=seconds]": "7200" };
+    assertEquals(await send("expire", fields), ["The key expires in 7200 s."]);
     await user.sees("#ttl", /^(2 h|120 min)$/);
     assertEquals(await send("persist"), ["The key no longer expires."]);
     assertEquals(await send("save"), ["Saved."]);
@@ -151,6 +171,9 @@ ifAllowed.test("editing keys in the console (needs Chromium)", OPTIONS, async (t
     assertStringIncludes((await send("replace", fields)).join(), "Nothing was done");
     assertEquals(await send("replace"), ["Saved."]);
     await user.sees("#elements tbody", /0a[^]*1c/);
+    assertEquals(await send("replace", { ...fields, "[name=place]": "9" }), [
+      "The list has no place 9. Nothing was done.",
+    ]);
   });
 
   await t.step("the page follows CONFIG SET requirepass", async () => {

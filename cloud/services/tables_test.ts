@@ -54,6 +54,20 @@ for (const dialect of DIALECTS) {
   });
 }
 
+ifAllowed.test("a cell of PostgreSQL takes infinity, and a type that is named like a number", async () => {
+  await using db = await consoleOf("postgres");
+  await db.run("CREATE TYPE realm AS ENUM ('north')", "CREATE TABLE t (size real, place realm)");
+  const source = await sourceOf(db, "t");
+  await source.write(undefined, new Map([["size", "Infinity"], ["place", "north"]]));
+  assertEquals(await db.download("t"), "size,place\r\nInfinity,north\r\n");
+});
+
+ifAllowed.test("an import names the place of a number that needs a decimal mark", async () => {
+  await using db = await consoleOf("postgres");
+  const { problem } = await db.import("t", "price;count\n-12,5;25\n1.234,56;1.000\n");
+  assertMatch(problem, /^"1.000" can be .* in line 3, column "?count"?\. Choose "Decimal mark"/);
+});
+
 ifAllowed.test("an import into PostgreSQL takes a schema, and refuses a name that would be cut", async () => {
   await using db = await consoleOf("postgres");
   await db.run("CREATE SCHEMA sales");
@@ -134,8 +148,11 @@ for (const dialect of DIALECTS) {
       ...dialect === "postgres" ? [{ cost: "12,5" }] : [],
     ];
     for (const values of refused) await assertRejects(() => write(values), Error);
+    const advice = '"2000,5" is not a number in the form 1234.5.';
+    await assertRejects(() => write({ count: "2000,5" }), Error, advice);
+    await assertRejects(() => write({ count: "1.5" }), Error, '"1.5" is not a whole number.');
     const filters = [{ column: "price", operator: ">", value: "2000,5" }];
-    await assertRejects(() => source.read({ filters, offset: 0, limit: 1 }), Error, "2000,5");
+    await assertRejects(() => source.read({ filters, offset: 0, limit: 1 }), Error, advice);
 
     await write({ price: "12.5", count: "-3", size: "1e3", day: "2024-03-05" });
     assertEquals(

@@ -183,6 +183,7 @@ class Grid {
       return say("This cell cannot be changed.");
     }
 
+    say("");
     try {
       editCell({
         cell,
@@ -221,7 +222,14 @@ class Grid {
     row.querySelector("input")?.setAttribute("value", key);
 
     if (conflict !== undefined) throw new Error(conflict);
-    say(`Saved ${Object.keys(values).join(", ")}.`);
+
+    // The database may have rounded a value.
+    const saved = Object.entries(values).map(([name, typed]) => {
+      const stored = cells[this.#columns.findIndex((column) => column?.name === name) - 1]!;
+      const isChanged = !stored.isNull && !stored.isPartial && stored.text !== typed;
+      return isChanged ? `${name} as ${stored.text}` : name;
+    });
+    say(`Saved ${saved.join(", ")}.`);
   }
 }
 

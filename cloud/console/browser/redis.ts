@@ -27,6 +27,8 @@ function startKeys(field: HTMLInputElement): void {
   let loading = new AbortController();
   /** Whether the user has typed into the details, which a refresh would then undo. */
   let isEdited = false;
+  /** Controls the refresh after a command, which yields to what the user types meanwhile. */
+  let refreshing: AbortController | undefined;
 
   /** Says why a change has failed, and leaves the form with what the user has typed. */
   function showFailure(text: string): void {
@@ -116,10 +118,15 @@ function startKeys(field: HTMLInputElement): void {
       refreshAll,
     );
   };
-  details.oninput = () => isEdited = true;
+  details.oninput = () => {
+    isEdited = true;
+    refreshing?.abort();
+  };
   startCommandBox(db, () => {
     refreshIfCheap();
-    if (!isEdited) showDetails(location.href);
+    if (isEdited) return;
+    showDetails(location.href);
+    refreshing = loading;
   });
   if (tree === undefined) return;
 

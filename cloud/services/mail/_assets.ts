@@ -64,5 +64,6 @@ export const TEMPLATE = `<div class="page-head"><h1>Mail</h1>
 <form class="row" role="search"><input class="field" type="search" name="q" value="{{.query}}" placeholder="to:ada" aria-label="Search">
 <button class="button">Search</button></form></div>
 {{- if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
+{{- if .done}}<p class="banner done" role="status">{{.done}}</p>{{end}}
 <div class="inbox">${LIST}
 <div id="message">{{with .message}}${MESSAGE}{{end}}</div></div>`;

@@ -41,7 +41,7 @@ function subjectOf(mail: MailHeader): string {
 
 /** Returns the page's URL with other parameters. An empty one is left out. */
 function urlWith(c: Context, changes: Record<string, string>): string {
-  const all = Object.entries({ ...c.lazyReq.query(), ...changes });
+  const all = Object.entries({ ...c.lazyReq.query(), done: "", ...changes });
   return `?${new URLSearchParams(all.filter(([, value]) => value !== ""))}`;
 }
 
@@ -157,7 +157,7 @@ export function mountInbox(console: InboxMount, opened: () => MailStore | undefi
       ? { problem: "The mail server is not running." }
       : await describeInbox(c, store, base).catch((error) => ({ problem: messageOf(error) }));
     const empty = { base, query: c.query("q", ""), revision: store?.revision, heading: "Messages" };
-    return console.render(c, { ...empty, ...data }, files);
+    return console.render(c, { ...empty, ...data, done: c.query("done") }, files);
   });
   console.get(
     "/live",
@@ -179,8 +179,14 @@ export function mountInbox(console: InboxMount, opened: () => MailStore | undefi
   console.post("/delete", async (c) => {
     const form = new URLSearchParams(await c.lazyReq.text());
     const store = opened();
-    await store?.delete(await chosenIds(store, form));
-    return c.redirect(console.path, 303);
+    if (store === undefined) return c.redirect(console.path, 303);
+
+    const ids = await chosenIds(store, form);
+    const only = ids.length === 1 && store.read(ids[0]!);
+    const deleted = only ? `"${subjectOf(only)}"` : `${formatNumber(ids.length)} messages`;
+    const done = only === undefined ? "The message was already deleted." : `Deleted ${deleted}.`;
+    await store.delete(ids);
+    return c.redirect(`${console.path}?${new URLSearchParams({ done })}`, 303);
   });
 }
 

@@ -58,6 +58,9 @@ ifAllowed.test("the inbox updates live, and a message runs and loads nothing (ne
     await page.evaluate(`window.confirm = (text) => (window.asked = text, false);
       ${find("#message .danger")}.click()`);
     assertEquals(await page.evaluate("window.asked"), "Delete this message?");
+    await page.evaluate(`window.confirm = () => true; ${find("#message .danger")}.click()`);
+    await shows(".done", 'Deleted "Broken".');
+    await page.waitFor(`document.readyState === "complete"`);
     await page.evaluate(`window.confirm = () => true; ${find("[data-confirm]")}.click()`);
     await until("an empty inbox", async () => (await services[0]!.stats!())["messages"] === 0);
   }

@@ -239,7 +239,7 @@ export function bytesOf(form: FormData, name: string): string {
 export function secondsOf(form: FormData): string {
   const seconds = bytesOf(form, "seconds").trim();
   if (/^(?:[1-9]\d{0,11})?$/.test(seconds)) return seconds;
-  throw new Error("The TTL must be a positive whole number of at most 12 digits, or empty.");
+  throw new Error("The TTL must be a positive whole number of seconds, with at most 12 digits.");
 }
 
 /** Returns the reply to the last command. Throws the first error, also one inside a transaction. */
@@ -285,6 +285,7 @@ async function checkElement(
     : bytesOf(form, isByPlace ? "place" : "first");
   const [cell] = await session.look([shape.get(key, id)]);
   if (cell instanceof RespErrorReply) throw new Error(decode(cell.message));
+  if (isByPlace && cell === null) throw new Error(`The list has no place ${id}. Nothing was done.`);
   if (isRemoval) return checkSeen(form.get("seen"), markOfCell(type, cell), "The element");
 
   const shown = String(form.get("shown")).split(" ").map((marks) => marks.split(":"));
@@ -349,7 +350,6 @@ function commandsFor(key: string, type: string, form: FormData): string[][] {
 const DONE: Readonly<Record<string, string>> = {
   save: "Saved.",
   "save-json": "Saved.",
-  expire: "The time left is set.",
   persist: "The key no longer expires.",
   replace: "Saved.",
   add: "Saved.",
@@ -376,6 +376,7 @@ export async function changeValue(
   const action = String(form.get("action"));
   const reply = (await transact(session, fromHex(hex), form)).at(-1);
   if (action === "delete") return { done: "The key is deleted." };
+  if (action === "expire") return { done: `The key expires in ${secondsOf(form)} s.`, hex };
   if (action === "remove" && reply === 0) {
     return { done: "Removed. It was the last element, so the key is gone." };
   }

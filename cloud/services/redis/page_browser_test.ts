@@ -210,7 +210,18 @@ ifAllowed.test(`the Redis page works in a browser${reason}`, {
     await run(`JSON.SET new:JSON $ '[9007199254740993,10.0,"\\u0085é","old"]'`);
     await run("EXPIRE new:JSON 864000");
     await user.sees("#ttl", /10 d/);
-    await page.evaluate(`value.value = value.value.replace('"old"', "${MARKUP}")`);
+
+    // The user types while the refresh after a command is under way.
+    await page.evaluate(`{
+      const send = fetch;
+      const typed = new Promise((resolve) => details.addEventListener("input", resolve));
+      window.fetch = (url, options) =>
+        url === location.href ? typed.then(() => send(url, options)) : send(url, options);
+    }`);
+    await run("PING");
+    await page.evaluate(`value.value = value.value.replace('"old"', "${MARKUP}");
+      value.dispatchEvent(new Event("input", { bubbles: true }))`);
+    await page.evaluate("fetch(location.href).then((response) => response.text())");
     await user.clicks("[value=save-json]");
     await user.sees("#details [role=alert]", /line 5/);
     await page.evaluate(`value.value = value.value.replace(/<.*>/, '"$&"')`);

@@ -99,6 +99,7 @@ ifAllowed.test("the S3 page works in a browser (needs Chromium)", {
       ${find("#upload")}.files = chosen.files;
     }`);
     await user.follows("#upload + button");
+    await user.sees(".done", /^Uploaded a\.txt\.$/);
     await showDetails("a.txt");
     await user.sees("#metadata", /text\/plain; charset=utf-8/);
     await user.follows("#open");
