@@ -12,7 +12,7 @@ import type { StandardSchema } from "../_internal/standard_schema.ts";
 import type { Jsonified } from "./response/jsonified.ts";
 import type { JsonResponse } from "./response/types.ts";
 import type { RequestValidators, ValidationProblem } from "./validation/types.ts";
-import { PARAMETER } from "./routing/path_params.ts";
+import { PARAMETER } from "./routing/pattern.ts";
 import type { PathParams } from "./routing/path_params.ts";
 import { sendFromClient } from "./request/connection_of.ts";
 

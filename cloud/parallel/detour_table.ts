@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { Preload } from "./_preload.ts";
-import type { Detour } from "./preload/detours.ts";
+import type { Detour } from "./preload/detour.ts";
 import { markOf, PIPES_VARIABLE, programMarkOf, VARIABLES_FILE } from "./preload/variables.ts";
 
 /** The facts about a command that decide the form of its preload. */

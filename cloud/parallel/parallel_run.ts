@@ -7,7 +7,7 @@ import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { DENO_RUNNER, DenoRelay } from "./_deno_relay.ts";
 import { lightenOptimizer } from "./_lighter_optimizer.ts";
 import { Preload } from "./_preload.ts";
-import type { Detour } from "./preload/detours.ts";
+import type { Detour } from "./preload/detour.ts";
 import { readUnfinished } from "./preload/progress.ts";
 import { PARTS, type RunEvent, RunFolder, type RunSettings } from "./preload/run_folder.ts";
 import { announceUnforked, findUnforked } from "./preload/unforked.ts";

@@ -1,4 +1,4 @@
-import type { Detour } from "../parallel/preload/detours.ts";
+import type { Detour } from "../parallel/preload/detour.ts";
 
 /** A service of a run, which scripts that were written for a container name as they would there. */
 export interface ServiceAddress {

@@ -1,7 +1,7 @@
 /** The detours and notes for the known ports that the run's servers do not have. */
 import { preciseNow } from "../../_internal/time.ts";
 import type { DetourTable, PreloadNeeds } from "../parallel/detour_table.ts";
-import type { Detour } from "../parallel/preload/detours.ts";
+import type { Detour } from "../parallel/preload/detour.ts";
 import { ALLOWED_PORTS_VARIABLE } from "../drivers/allowed_ports.ts";
 import { findListener, readProc } from "../drivers/socket_owners.ts";
 import { type KnownPort, nameOf, serviceFor } from "./_known_ports.ts";

@@ -9,7 +9,7 @@ import { isWindows } from "../../_internal/platform.ts";
 import { usualPortOf, type Variables } from "../compose/addresses.ts";
 import { describeAddress } from "../host/container_spec.ts";
 import { findTakenPorts } from "../host/taken_ports.ts";
-import type { ProgramRules } from "../parallel/preload/unled_programs.ts";
+import type { ProgramRules } from "../parallel/preload/detour.ts";
 import { DATABASE_CLIENTS } from "../programs/names.ts";
 import { checkDenoVersions, withLedDeno } from "./_deno_steps.ts";
 import { listMentions, listRedisSockets, type Mention } from "./_env_files.ts";

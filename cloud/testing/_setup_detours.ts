@@ -1,6 +1,6 @@
 /** The detours of a `globalSetup()`, for the runner's process and all that it starts from then on. */
 import type { DetourTable } from "../parallel/detour_table.ts";
-import type { Detour } from "../parallel/preload/detours.ts";
+import type { Detour } from "../parallel/preload/detour.ts";
 import { withPreload } from "../parallel/preload/variables.ts";
 import { createDetourTable, type LostPorts, withPorts } from "./_lost_ports.ts";
 import type { Descriptors } from "./shared.ts";

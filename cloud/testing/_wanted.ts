@@ -3,7 +3,7 @@ import type { ServerPorts } from "../compose/declared_ports.ts";
 import type { Preparation, TestPlan, TestServer } from "../compose/for_tests.ts";
 import type { ComposeSelection } from "../compose/selection.ts";
 import type { findTestPlan } from "../compose/workflows/find_test_plan.ts";
-import type { Detour } from "../parallel/preload/detours.ts";
+import type { Detour } from "../parallel/preload/detour.ts";
 import type { ServiceAddress } from "../path_programs/machine_settings.ts";
 import { bareSpecOf, type ContainerSpec, type PublishedPort } from "../host/container_spec.ts";
 import { secondPortOf, secondTargets } from "../host/second_port.ts";

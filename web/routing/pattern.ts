@@ -10,11 +10,20 @@
  * ```
  *
  * A literal is percent-decoded once, as paths are, so `/caf%C3%A9` and `/café` are one pattern and
- * `/%3Aid` is a literal colon. `path_params.ts` says which colons begin a parameter. A `*`
+ * `/%3Aid` is a literal colon. `PARAMETER` says which colons begin a parameter. A `*`
  * before the last segment is a parameter without a name.
  */
 import { messageOf } from "../../_internal/message_of.ts";
-import { PARAMETER } from "./path_params.ts";
+
+/**
+ * Finds a parameter without a constraint in a pattern. Its only group is the name. The types of
+ * `path_params.ts` follow the same rule.
+ *
+ * The colon starts a segment, or follows no word of two or more characters; a percent-escape is not
+ * a word. Hyphens belong to the name, except those before the next colon, as in `:from-:to`.
+ */
+export const PARAMETER: RegExp =
+  /(?:(?<=^|\/):|(?<!(?<!%)[\p{L}\p{N}:]{2}):(?=[A-Za-z_]))((?:[\p{L}\p{N}_$]|-(?!-*:))*)/u;
 
 /** Longest pattern in UTF-16 units. */
 export const MAX_PATTERN_LENGTH = 2048;

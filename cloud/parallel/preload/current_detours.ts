@@ -1,6 +1,6 @@
 import { Socket } from "node:net";
 import type { Target } from "./connect_arguments.ts";
-import type { Detour } from "./detours.ts";
+import type { Detour } from "./detour.ts";
 
 /** Jest hides the real `globalThis` and `process.env` from tests, but not the built-in modules. */
 const KEY: unique symbol = Symbol.for("groundwork.detours") as never;

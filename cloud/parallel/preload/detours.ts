@@ -14,7 +14,8 @@ import { currentRun } from "./current_run.ts";
 import { hasListener, isOwnAddress, watchListeners } from "./own_addresses.ts";
 import { isPermitted, readVariable } from "./permissions.ts";
 import { readFileSync, statSync, writeFileSync } from "./real_files.ts";
-import { findUnledProgram, type ProgramRules } from "./unled_programs.ts";
+import type { Detour } from "./detour.ts";
+import { findUnledProgram } from "./unled_programs.ts";
 import { markOf, programMarkOf, PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
 
 const { lookup } = dns;
@@ -26,33 +27,6 @@ const POSTGRES_SOCKET = /\.s\.PGSQL\.(?<port>\d+)$/;
 const REDIS_SOCKET = /(?:^|\/)(?:redis|valkey|keydb)(?:\/[^/]*|[^/]*)\.sock(?:et)?$/;
 const POSTGRES_PORT = 5_432;
 const REDIS_PORT = 6_379;
-
-/** A port at which tests may expect a server that listens elsewhere. A run's file has a list of them as JSON. */
-export interface Detour {
-  readonly from: number;
-  /** The server's key among the shared services. */
-  readonly key: string;
-  /** Which of the server's ports answers. */
-  readonly part: "port" | "secondPort";
-  /** That port, once the server has started. */
-  readonly to?: number | undefined;
-  /** Whether the server is being migrated, so that no variable has its port yet. */
-  readonly isStarting?: boolean;
-  /** Whether no program had the port at the start, so that one which has it now is the tests'. */
-  readonly isFree?: boolean;
-  /** Why connections are refused, if the port does not mean exactly one server. */
-  readonly refusal?: string;
-  /** Whether the port is free and the run has no server for it. A connection is then only noted. */
-  readonly isVacant?: boolean;
-  /** The start of the run. A Unix socket from before it is another program's. */
-  readonly sinceMs?: number;
-  /** The absolute paths of the Unix sockets that the project gives to this kind of server. */
-  readonly paths?: readonly string[];
-  /** The ports of other programs that tests may reach, and so their sockets too. */
-  readonly allowedPorts?: readonly number[];
-  /** Present if tests may not start a program that could reach the port. */
-  readonly programs?: ProgramRules | undefined;
-}
 
 /** Returns when a Unix socket was made, or `undefined` if there is none that this process may use. */
 function createdMsOf(path: string): number | undefined {

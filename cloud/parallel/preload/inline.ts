@@ -4,7 +4,8 @@
  */
 import { createRequire } from "node:module";
 import { currentDetours } from "./current_detours.ts";
-import { type Detour, followDetours } from "./detours.ts";
+import type { Detour } from "./detour.ts";
+import { followDetours } from "./detours.ts";
 
 const { process } = globalThis;
 

@@ -1,6 +1,7 @@
 /** Finds the programs in a child process that follow no detours, and so could reach another program's port. */
 import { basename, delimiter, resolve, sep } from "node:path";
 import type { Child } from "./current_detours.ts";
+import type { ProgramRules } from "./detour.ts";
 import { isPermitted } from "./permissions.ts";
 import { readFileSync, statSync } from "./real_files.ts";
 
@@ -15,21 +16,6 @@ const QUOTED = /"(?<double>(?:[^"\\]|\\[^])*)"|'(?<single>[^']*)'/g;
 const SUBSTITUTION = /\$\((?<line>[^()]*)\)/g;
 const MAX_SCRIPT_BYTES = 262_144;
 const MAX_DEPTH = 8;
-
-/** The programs that tests may not start while another program has a port. Patterns are given as text. */
-export interface ProgramRules {
-  readonly port: number;
-  /** Matches the names of the runtimes, and of the clients whose default is that port. */
-  readonly unled: string;
-  /** Matches the names of the clients that go where their arguments say. */
-  readonly clients: string;
-  /** The names that lead to our own clients in `PATH`. */
-  readonly replaced: readonly string[];
-  /** The steps that the run has judged before its start, each as its program and first argument. */
-  readonly approved: readonly string[];
-  /** The project's folder. A native program in it could connect anywhere. */
-  readonly root: string;
-}
 
 /** Returns the words of each command in a shell's text. */
 function splitScript(text: string): string[][] {

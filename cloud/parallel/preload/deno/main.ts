@@ -3,7 +3,8 @@
  * permission, and it opens nothing during a test, where a sanitizer would report that.
  */
 import { announceRun, currentRun } from "../current_run.ts";
-import { addDetours, type Detour, redirectSockets } from "../detours.ts";
+import type { Detour } from "../detour.ts";
+import { addDetours, redirectSockets } from "../detours.ts";
 import { currentDetours } from "../current_detours.ts";
 import { readVariable } from "../permissions.ts";
 import { WORKER_VARIABLE } from "../variables.ts";
