@@ -88,7 +88,7 @@ ifAllowed.test("the installed command's advice for `run` and `start` runs", asyn
   await project.ok("deno task gw start --detach redis --redis-port 0 && deno task gw stop");
   const situations = [
     "groundwork strat",
-    "groundwork run -- true",
+    "groundwork run redsi -- true",
     "groundwork start --detach redis --redis-port 0",
   ];
 

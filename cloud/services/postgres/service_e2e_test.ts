@@ -218,7 +218,7 @@ ifAllowed.test("The SQL page shows a table's constraints, and downloads the rows
   const page = await stack.get("?table=t&where=k&is=%3D&value=1&sort=id&desc=");
   const link = /href="\/sql(\/export[^"]*csv)"/.exec(page)![1]!.replaceAll("&amp;", "&");
   assertEquals(await stack.get(link), "id,k,up\r\n3,1,\r\n1,1,\r\n");
-  assertStringIncludes(await stack.get(link.replace("value=1", "value=x")), "22P02");
+  assertStringIncludes(await stack.get(link.replace("value=1", "value=x")), "is not a number");
 });
 
 ifAllowed.test("An init script turns on TLS with ALTER SYSTEM, from mounted files only", async () => {
