@@ -95,7 +95,8 @@ function followProcesses(heritage: Heritage): void {
 
   prototype.spawn = function (options) {
     const given = parsePairs(options.envPairs ?? []);
-    const [name = options.file, ...args] = options.args ?? [];
+    // Node.js takes numbers too.
+    const [name = options.file, ...args] = options.args?.map(String) ?? [];
     const command = [options.file, ...args];
     currentDetours()?.checkChild({ command, cwd: options.cwd, path: given["PATH"] });
 
