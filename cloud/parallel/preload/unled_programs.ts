@@ -62,6 +62,7 @@ class Search {
     if (start === -1 || depth > MAX_DEPTH) return undefined;
     const [program = "", ...args] = words.slice(start);
     const name = basename(program).replace(/\.exe$/i, "");
+    if (name === "trap" || name === "eval") return this.#inScript(args.join(" "), depth);
     if (name === "cd") this.#cwd = resolve(this.#cwd, args[0] ?? "");
     if (replaced.includes(program) || approved.includes(`${name} ${args[0] ?? ""}`)) {
       return undefined;
@@ -89,7 +90,9 @@ class Search {
 
     this.#led = [];
     const file = args.find((arg) => !arg.startsWith("-")) ?? "";
-    return this.#inScript(readProgram(resolve(this.#cwd, file)) ?? "", depth);
+    const path = resolve(this.#cwd, file);
+    const text = readProgram(path);
+    return text === undefined && path.includes("$") ? file : this.#inScript(text ?? "", depth);
   }
 
   /** A script counts as its interpreter. */
