@@ -183,7 +183,7 @@ ifAllowed.test("a server that answers pings does not rest if calls are canceled 
 });
 
 Deno.test("a CodecError says whether its call was sent", async () => {
-  const S = { echo: (value) => value, make: () => ({ run() {} }) };
+  const S = { echo: (value) => value, make: () => new WeakMap() };
   await using server = new RpcServer({ services: { S }, errorFields: true });
   await using connected = await RpcClient.connect(server);
   await using http = new rpc.HttpRpcClient("http://localhost/_rpc_", { fetch: server.post });
