@@ -9,7 +9,7 @@ import { resolve } from "node:path";
 import { isWindows } from "../../_internal/platform.ts";
 
 /** The run's command may outlive it, and still be writing to a folder. */
-const SCRIPT = `while IFS= read -r path; do set -- "$@" "$path"; done
+export const REMOVAL_SCRIPT = `while IFS= read -r path; do set -- "$@" "$path"; done
 rm -rf -- "$@" || { sleep 1; rm -rf -- "$@"; }`;
 
 let guard: ChildProcess | undefined;
@@ -19,7 +19,7 @@ let pathCount = 0;
 function startGuard(): ChildProcess | undefined {
   if (Deno.permissions.querySync({ name: "run" }).state !== "granted") return undefined;
   try {
-    const shell = spawn("/bin/sh", ["-c", SCRIPT], {
+    const shell = spawn("/bin/sh", ["-c", REMOVAL_SCRIPT], {
       cwd: "/",
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,

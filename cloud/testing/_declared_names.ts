@@ -4,7 +4,7 @@ import { readDeclaredNames } from "../services/postgres/declared_names.ts";
 import { isNamed, POSTGRES, type PostgresSettings } from "../services/postgres/definition.ts";
 import { listEnvFiles, readVariables } from "./_env_files.ts";
 import { listProjectFiles } from "./_project_files.ts";
-import { listSteps } from "./_steps.ts";
+import { readSteps } from "./_steps.ts";
 import type { Wanted } from "./_wanted.ts";
 
 /**
@@ -24,7 +24,7 @@ export function withDeclaredNames(
 
   const env = { ...globalThis.process.env, ...given } as Variables;
   const files = listProjectFiles();
-  const steps = listSteps(command, env, files);
+  const { steps } = readSteps(command, env, files);
   const sources = [
     env,
     ...steps.map(({ assigned }) => assigned),

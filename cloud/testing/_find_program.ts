@@ -1,10 +1,8 @@
 /** The files behind the names of programs. */
 import { existsSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
+import { startsNode } from "../parallel/preload/program_kinds.ts";
 import { textOf } from "./_project_files.ts";
-
-/** A script of Node.js, or one of pnpm's shell scripts that start one. */
-const NODE_SCRIPT = /^#!.*\bnode\b|^#!.*\n[^]*^\s*exec node /m;
 
 /** Lists the folders that a package manager puts before `PATH`, nearest first. */
 export function listPackageFolders(start: string): string[] {
@@ -24,5 +22,5 @@ export function findProgram(name: string, folders: readonly string[]): string | 
 /** Tells whether a name stands for a script of Node.js, among the project's packages or in `PATH`. */
 export function isNodeScript(name: string, folder: string, path = ""): boolean {
   const found = findProgram(name, [...listPackageFolders(folder), ...path.split(delimiter)]);
-  return found !== undefined && NODE_SCRIPT.test(textOf(found));
+  return found !== undefined && startsNode(found, textOf(found));
 }

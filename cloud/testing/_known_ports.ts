@@ -16,7 +16,7 @@ import {
   USER_SOURCE,
 } from "./_env_files.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
-import { clientNamed } from "./_programs.ts";
+import { clientNamed } from "../parallel/preload/program_kinds.ts";
 import type { Step } from "./_steps.ts";
 import { foldersAbove, textOf } from "./_project_files.ts";
 import { testableServices } from "./start.ts";

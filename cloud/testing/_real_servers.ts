@@ -17,7 +17,7 @@ import { type KnownPort, listKnownPorts, type PortSources, serviceFor } from "./
 import { adviseAllowing, describeTaken, detourOf, type LostPorts } from "./_lost_ports.ts";
 import { adviseRunningBeside, type Choice, withServices } from "./_port_advice.ts";
 import { PortRiskError } from "./_port_risk_error.ts";
-import { clientNamed, describeUnled, kindOf } from "./_programs.ts";
+import { clientNamed, withoutQuotes } from "../parallel/preload/program_kinds.ts";
 import { listProjectFiles } from "./_project_files.ts";
 import {
   hasRestrictedScript,
@@ -25,9 +25,10 @@ import {
   listRisks,
   withOwnClients,
 } from "./_step_risks.ts";
-import { listSteps, type Step } from "./_steps.ts";
+import { readSteps, type Step } from "./_steps.ts";
 import { readShared } from "./shared.ts";
 import { ALLOWED_PORTS_VARIABLE as VARIABLE } from "../drivers/allowed_ports.ts";
+import { REMOVAL_SCRIPT } from "../drivers/remove_after_kill.ts";
 import { TestServiceError } from "../drivers/test_service_error.ts";
 import { portsOf, specOfWanted, type Wanted } from "./_wanted.ts";
 
@@ -165,7 +166,7 @@ export async function guardPorts(
 
   const env = Object.assign({}, process.env, ownVariablesOf(wanted), ...Object.values(overriding));
   const files = listProjectFiles();
-  const steps = listSteps(command ?? "", env, files);
+  const { steps, lines, commands } = readSteps(command ?? "", env, files);
   const mentions = listMentions(env, overriding, steps, files);
   checkDenoVersions(steps);
 
@@ -206,10 +207,12 @@ export async function guardPorts(
   // Another network has neither the allowed programs, nor an enclosing run's servers, nor Docker's ports.
   const canMove = allowedPorts.length === 0 && shared.length === 0 &&
     !local.some(({ program }) => CONTAINER_ENGINE.test(program));
-  const stopFor = (risks: readonly Risk[]): PortRiskError => {
+  const stopFor = (risks: readonly Risk[], program = ""): PortRiskError => {
     const mayVouch = risks.every(({ known }) => !isMisled(known) || serviceFor(known));
     const ports = [...new Set(risks.map(({ known }) => known.port))];
-    const move = canMove ? { ports, reason: risks[0]!.reason, sockets: paths } : undefined;
+    const move = canMove && !CONTAINER_ENGINE.test(program)
+      ? { ports, reason: risks[0]!.reason, sockets: paths }
+      : undefined;
     return new PortRiskError(describeStop(risks, intent, mayVouch), move);
   };
   if (risks.length > 0) throw stopFor(risks);
@@ -227,12 +230,14 @@ export async function guardPorts(
   const vacant = all.filter((known) =>
     !isServed(known) && !taken.includes(known) && (known.isSkipped || serviceFor(known))
   );
-  const approved = led.filter(({ kind }) => kind !== "led")
-    .filter(({ program, kind }) => kind !== "utility" || kindOf(program) !== "utility")
-    .map(({ program, words }) => `${program} ${words[1] ?? ""}`);
-  const rulesFor = ({ port }: KnownPort): ProgramRules => (
-    { port, ...describeUnled(port), replaced: ownClients, approved, root: process.cwd() }
-  );
+  const rulesFor = ({ protocol }: KnownPort): ProgramRules => ({
+    protocol,
+    replaced: hasDocker ? ["docker", "docker-compose"] : [],
+    // Our own helpers start that script in a test's process.
+    scripts: [...lines, REMOVAL_SCRIPT].map(withoutQuotes).filter(Boolean),
+    commands: [...commands].map(withoutQuotes),
+    root: process.cwd(),
+  });
   const detours = all
     .filter((known) => isServed(known) || taken.includes(known) || vacant.includes(known))
     .map((known) => ({
@@ -264,7 +269,7 @@ export async function guardPorts(
       stopFor([{
         known: taken.find((known) => known.port === port)!,
         reason: `${name}, which a test starts, is not redirected`,
-      }]),
+      }], name),
     vacant,
     closed: taken.filter((known) => !isServed(known)),
   };

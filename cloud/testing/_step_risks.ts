@@ -5,7 +5,7 @@ import { DATABASE_CLIENTS } from "../programs/names.ts";
 import { mentionsPermission } from "../parallel/preload/variables.ts";
 import { findProgram } from "./_find_program.ts";
 import type { KnownPort } from "./_known_ports.ts";
-import { clientNamed } from "./_programs.ts";
+import { clientNamed } from "../parallel/preload/program_kinds.ts";
 import { textOf } from "./_project_files.ts";
 import { PRELOAD_MARK, type Step } from "./_steps.ts";
 

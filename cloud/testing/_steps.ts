@@ -1,5 +1,5 @@
 /** The programs that a command runs, through package scripts, tasks, task runners and shell scripts. */
-import { basename, dirname, isAbsolute, join } from "node:path";
+import { basename, delimiter, dirname, isAbsolute, join, resolve } from "node:path";
 import type { Variables } from "../compose/addresses.ts";
 import { listDenoTasks, listScripts, type Task } from "../compose/deno_tasks.ts";
 import {
@@ -11,8 +11,13 @@ import {
 } from "../compose/package_scripts.ts";
 import { type ShellCommand, splitCommands } from "../compose/shell_commands.ts";
 import { shellWord } from "../stack/program.ts";
-import { isNodeScript } from "./_find_program.ts";
-import { isOffline, kindOf, type ProgramKind } from "./_programs.ts";
+import { findProgram, isNodeScript } from "./_find_program.ts";
+import {
+  isOffline,
+  isProjectFile,
+  kindOf,
+  type ProgramKind,
+} from "../parallel/preload/program_kinds.ts";
 import { textOf } from "./_project_files.ts";
 
 const TASK_RUNNER = /^(?:turbo|lerna|nx)$/;
@@ -54,6 +59,8 @@ export type Launch = Pick<Step, "words" | "env" | "folder" | "source" | "taskRun
 /** The state of the shell that runs a script. */
 interface Shell {
   folder: string;
+  /** Whether it has changed to a computed folder, so that a relative path may mean any file. */
+  isFolderUnknown?: boolean;
   env: Variables;
   readonly source: string;
   /** The scripts that have led to this one. */
@@ -91,6 +98,25 @@ function pathIn({ folder }: Shell, path: string): string {
   return isAbsolute(path) ? path : join(folder, path);
 }
 
+/** Tells whether a script has put a folder into `PATH` that only the shell knows. */
+function hasComputedPath({ env }: Shell): boolean {
+  return /[$`]/.test(env["PATH"]?.replace(globalThis.process.env["PATH"] ?? "", "") ?? "");
+}
+
+/** Returns the project's file that a word starts, by its path or through `PATH`. */
+function findOwnFile(word: string, { folder, env }: Shell): string | undefined {
+  if (word.includes("/") && !isAbsolute(word)) {
+    return word.includes("node_modules") ? undefined : word;
+  }
+
+  // The run puts its own Node.js and clients first in `PATH`.
+  if (word === "node" || kindOf(basename(word)) === "client") return undefined;
+
+  const folders = isAbsolute(word) ? [dirname(word)] : env["PATH"]?.split(delimiter) ?? [];
+  const path = word && findProgram(basename(word), folders.map((at) => resolve(folder, at)));
+  return path && isProjectFile(path, resolve(".")) ? path : undefined;
+}
+
 /** Turborepo passes on only the variables that its configuration names. */
 function passedByTurbo(words: readonly string[], shell: Shell): Variables {
   const config = textOf(pathIn(shell, "turbo.json"));
@@ -103,6 +129,10 @@ function passedByTurbo(words: readonly string[], shell: Shell): Variables {
 
 class StepReader {
   readonly steps: Step[] = [];
+  /** The lines that a package manager or another launcher may pass to a shell. */
+  readonly lines = new Set<string>();
+  /** The programs with their arguments, without wrappers such as `npx`. */
+  readonly commands = new Set<string>();
   readonly #packages: readonly string[];
   /** The names of shell functions, whose commands are read where they are defined. */
   readonly #functions = new Set<string>();
@@ -144,14 +174,17 @@ class StepReader {
 
     const isBun = /^bunx?$/.test(basename(words[0] ?? ""));
     if (isBun) this.steps.push({ ...step, program: "bun", kind: "runtime" });
-    // A path that we cannot resolve may lead to any program.
-    const kind = words[0]?.includes("$") ? "unknown" : this.#follow(command, words, inner);
+    // A path that we cannot resolve may lead to any program, and Bash has sockets of its own.
+    const isOpaque = words[0]?.includes("$") || command.text.includes("/dev/tcp/") ||
+      program !== "" && hasComputedPath(inner);
+    const kind = isOpaque ? "unknown" : this.#follow(command, words, inner);
     this.steps.push({ ...step, kind });
 
     if (/^(?:|\.|source)$/.test(program)) shell.env = inner.env;
     if (program === "unset") shell.env = without(shell.env, args);
-    if (/^(?:cd|pushd)$/.test(program) && /^[^$]+$/.test(args[0] ?? "")) {
-      shell.folder = pathIn(shell, args[0]!);
+    if (/^(?:cd|pushd)$/.test(program)) {
+      if (/^[^$`]+$/.test(args[0] ?? "")) shell.folder = pathIn(shell, args[0]!);
+      else shell.isFolderUnknown = true;
     }
   }
 
@@ -170,6 +203,7 @@ class StepReader {
       if (isScript) return "led";
     }
 
+    this.commands.add([program, ...args].join(" "));
     if (program === "deno") {
       const tasks = listDenoTasks(args, shell.folder) ?? [];
       if (this.#readLines(tasks, { ...shell, taskRunner: { ...shell, words } })) return "utility";
@@ -180,7 +214,7 @@ class StepReader {
       for (const arg of args.filter((arg) => !arg.startsWith("-"))) {
         const name = arg.replace(/^(?:npm|pnpm|yarn):| .*/g, "");
         const isScript = this.#readScripts([name], [shell.folder], shell);
-        if (!isScript) this.read(arg, shell);
+        if (!isScript) this.#readLine(arg, shell);
       }
       return "led";
     }
@@ -188,16 +222,16 @@ class StepReader {
     const own = command.words.slice(words.findIndex((word) => basename(word) === program));
     const line = shellLineOf({ ...command, words: own });
     if (line !== undefined) {
-      this.read(line, { ...shell, taskRunner: undefined });
+      this.#readLine(line, { ...shell, taskRunner: undefined });
       return "utility";
     }
     if (SHELL.test(program) || /^(?:\.|source)$/.test(program)) {
       return this.#readFile(args.find((arg) => !/^-|^pipefail$/.test(arg)) ?? "", shell, "sh");
     }
 
-    // With a path of its own, a script may be named like any program. We can ask a Deno itself.
-    const isFile = own[0]?.includes("/") && !isAbsolute(own[0]) && !own[0].includes("node_modules");
-    if (isFile && program !== "deno") return this.#readFile(own[0]!, shell);
+    // The project's own script may be named like any program. We can ask a Deno itself.
+    const file = findOwnFile(own[0] ?? "", shell);
+    if (file !== undefined && program !== "deno") return this.#readFile(file, shell);
 
     const kind = isManaged && program === "test" ? "led" : kindOf(program);
     if (kind !== "led" && isOffline(program, args)) return "utility";
@@ -219,8 +253,15 @@ class StepReader {
     shell: Shell,
     args?: string[],
   ): boolean {
-    const scripts = folders.flatMap((at) => names.flatMap((name) => listScripts(at, name, args)));
-    return this.#readLines(scripts, shell);
+    const list = (args?: string[]) =>
+      folders.flatMap((at) => names.flatMap((name) => listScripts(at, name, args)));
+    for (const { line } of list()) this.lines.add(line);
+    return this.#readLines(list(args), shell);
+  }
+
+  #readLine(line: string, shell: Shell): void {
+    this.lines.add(line);
+    this.read(line, shell);
   }
 
   #readLines(tasks: readonly Task[], shell: Shell): boolean {
@@ -255,7 +296,8 @@ class StepReader {
     const interpreter = basename(
       given ?? SHEBANG.exec(text)?.[1] ?? (name.endsWith(".sh") ? "sh" : ""),
     );
-    if (text === "" || interpreter === "") return "unknown";
+    const mayBeOther = shell.isFolderUnknown && !isAbsolute(name);
+    if (text === "" || interpreter === "" || mayBeOther) return "unknown";
 
     const script = SHELL.test(interpreter) ? text : `${interpreter} ${shellWord(name)}`;
     shell.env = this.read(script, { ...shell, source, taskRunner: undefined });
@@ -271,7 +313,7 @@ class StepReader {
       : args.findIndex((arg) =>
         /^(?:client|runtime)$/.test(kindOf(arg)) || SHELL.test(arg) || MANAGER.test(arg)
       );
-    if (start < 0) return isTransparent ? "utility" : "unknown";
+    if (start < 0) return isTransparent && !args.includes("{}") ? "utility" : "unknown";
 
     // The parser leaves the option of `env -i` or `env -u` in the program's place.
     const unset = /^(?:-u|--unset)/.test(program) ? [program.split("=").at(-1)!, ...args] : [];
@@ -281,10 +323,14 @@ class StepReader {
   }
 }
 
-/** Lists the steps of a line for a shell, given its variables and the project's files. */
-export function listSteps(line: string, given: Variables, files: readonly string[]): Step[] {
+/** Reads the steps of a line for a shell, given its variables and the project's files. */
+export function readSteps(
+  line: string,
+  given: Variables,
+  files: readonly string[],
+): Pick<StepReader, "steps" | "lines" | "commands"> {
   const env = { ...given, NODE_OPTIONS: (given["NODE_OPTIONS"] ?? "") + PRELOAD_MARK };
   const reader = new StepReader(files);
   reader.read(line, { folder: ".", env, source: "the command", callers: [] });
-  return reader.steps;
+  return reader;
 }

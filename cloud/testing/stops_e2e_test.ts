@@ -51,7 +51,7 @@ const CASES = {
     },
     given: "redis",
     command: "node a.cjs",
-    says: "perl, which a test starts, is not redirected",
+    says: "sh, which a test starts, is not redirected",
     advised: "redis --tests-read-env",
   },
   "a taken --port, with a password": {

@@ -112,7 +112,36 @@ const CHILD_FILES = {
   "knock.py": `import socket, sys
 for port in sys.argv[1:]: socket.socket().connect_ex(("127.0.0.1", int(port)))`,
   "knock.bash": 'for port in "$@"; do (echo >"/dev/tcp/127.0.0.1/$port") 2>/dev/null; done; true',
+  "tools/reset-db": '#!/bin/sh\nexec python3 "$(dirname "$0")/../knock.py" "$@"',
+  "tools/sort": '#!/bin/sh\nexec python3 "$(dirname "$0")/../knock.py" "$@"',
+  "lib.sh": 'reset_db() { python3 knock.py "$@"; }',
 };
+
+/** Everyday lines of a shell that hide which program they start. Each takes the ports. */
+export const IDIOMS = {
+  "a variable": (ports) => `PY=python3; $PY knock.py ${ports}`,
+  "a computed folder": (ports) => `cd "$(pwd)/tools" && ./reset-db ${ports}`,
+  "source": (ports) => `. "$(pwd)/lib.sh"; reset_db ${ports}`,
+  "trap": (ports) => `trap "python3 knock.py ${ports}" EXIT`,
+  "PATH": (ports) => `export PATH="$PWD/tools:$PATH"; reset-db ${ports}`,
+  "PATH with a tool's name": (ports) => `export PATH="$PWD/tools:$PATH"; sort ${ports}`,
+  "find -exec": (ports) => `find tools -name "reset-*" -exec {} ${ports} \\;`,
+  "a launcher": (ports) => `setsid -w python3 knock.py ${ports}`,
+};
+
+/** Returns a step that runs an idiom, itself or through a test, and its files. */
+export function withIdiom(idiom, ports, isInTest) {
+  const line = `chmod +x tools/*; ${idiom(ports.join(" "))}`;
+  const code = `import cp from "node:child_process"; cp.execSync(${JSON.stringify(line)});`;
+  const files = inBothPackages({ ...CHILD_FILES, "child.mjs": code, "idiom.sh": line });
+  return [isInTest ? "node child.mjs" : "sh idiom.sh", files];
+}
+
+function inBothPackages(files) {
+  return Object.fromEntries(
+    Object.entries(files).flatMap(([name, text]) => [[name, text], [`api/${name}`, text]]),
+  );
+}
 
 /** The ways in which a test starts them, each with the runtimes that have it. */
 const CHILDREN = [
@@ -132,12 +161,15 @@ const CHILDREN = [
 
 /** Returns a step that starts a child, and its files. */
 function drawChild(random, ports) {
+  if (random.chance(0.5)) {
+    return withIdiom(random.pick(Object.values(IDIOMS)), ports, random.chance(0.5));
+  }
+
   const [runtimes, start] = random.pick(CHILDREN);
   const code = `import cp from "node:child_process"; ${start(JSON.stringify(ports.map(String)))};`;
-  const files = Object.entries({ ...CHILD_FILES, "child.mjs": code })
-    .flatMap(([name, text]) => [[name, text], [`api/${name}`, text]]);
+  const files = inBothPackages({ ...CHILD_FILES, "child.mjs": code });
   const runtime = random.pick(runtimes) === "deno" ? "deno run -A --no-config" : "node";
-  return [`${runtime} child.mjs`, Object.fromEntries(files)];
+  return [`${runtime} child.mjs`, files];
 }
 
 /** Each returns a command that runs a script, and the files for that. */

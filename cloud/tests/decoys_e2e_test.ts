@@ -10,7 +10,15 @@ import { testInNamespaces } from "../installed/_test_namespaces.ts";
 import { commandLine } from "../stack/_test_cli.ts";
 import { shellWord } from "../stack/program.ts";
 import { folderWith } from "../testing/_test_folder.ts";
-import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy_projects.ts";
+import {
+  composeOf,
+  drawProject,
+  IDIOMS,
+  jobOf,
+  urlOf,
+  withIdiom,
+  workspaceOf,
+} from "./_test_decoy_projects.ts";
 import { drawRuntimeProject } from "./_test_runtime_projects.ts";
 
 const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
@@ -275,6 +283,37 @@ for (const options of [[], ["--parallel=1"]]) {
     command: ["curl", "-su", "guest:guest", "http://localhost:15672/api/overview"],
     decoys: [],
   }, /"rabbitmq_version"/];
+}
+
+for (
+  const [name, isInTest] of [["PATH", true], ["find -exec", true], [
+    "PATH with a tool's name",
+    false,
+  ]]
+) {
+  const [step, files] = withIdiom(IDIOMS[name], [6_379], isInTest);
+  CASES[`a shell's idiom moves the run, and no flag is advised: ${name}`] = [{
+    files,
+    options: ["redis"],
+    command: step.split(" "),
+    decoys: [6_379],
+  }, /^(?!.*--own-network).*Running the command in a network of its own/s];
+}
+
+for (const runtime of ["node", "deno run -A --no-config"]) {
+  CASES[`a script of the package runs once, and its test passes numbers to a tool: ${runtime}`] = [{
+    files: {
+      ...workspaceOf({ test: 'if [ -z "$SKIP" ]; then true; fi; sh test.sh' }),
+      "test.sh": `${runtime} a.mjs`,
+      "a.mjs": `import { spawn, spawnSync } from "node:child_process";
+        spawnSync("seq", [1, 2], { stdio: "inherit" });
+        spawn("seq", [3, 4], { stdio: "inherit" });`,
+    },
+    programs: NO_NETWORK,
+    options: ["redis"],
+    command: ["npm", "test", "--", "a b"],
+    decoys: [6_379],
+  }, /^1\n2\n3\n4\n$/m];
 }
 
 /** A child process asks at Redis's port before, while and after the test listens there. */

@@ -27,17 +27,16 @@ export interface Detour {
   readonly programs?: ProgramRules | undefined;
 }
 
-/** The programs that tests may not start while another program has a port. Patterns are given as text. */
+/** The facts that decide which programs tests may start while another program has a port. */
 export interface ProgramRules {
-  readonly port: number;
-  /** Matches the names of the runtimes, and of the clients whose default is that port. */
-  readonly unled: string;
-  /** Matches the names of the clients that go where their arguments say. */
-  readonly clients: string;
-  /** The names that lead to our own clients in `PATH`. */
+  /** The usual port of that port's protocol, or 0 if it is not known. */
+  readonly protocol: number;
+  /** The names that `--docker` leads to our own programs. */
   readonly replaced: readonly string[];
-  /** The steps that the run has judged before its start, each as its program and first argument. */
-  readonly approved: readonly string[];
-  /** The project's folder. A native program in it could connect anywhere. */
+  /** The shell lines that the run has judged before its start, without quotes. */
+  readonly scripts: readonly string[];
+  /** The commands in those lines and in their script files, without quotes. */
+  readonly commands: readonly string[];
+  /** The project's folder. */
   readonly root: string;
 }

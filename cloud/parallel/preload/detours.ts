@@ -98,7 +98,7 @@ export class Detours implements CurrentDetours {
       this.#mark((path) => programMarkOf(path, from), name);
       throw new Error(
         `Cannot start ${name}: it could reach the program that listens on port ${from}. ` +
-          "Add --own-network or --tests-read-env to groundwork run, or stop that program",
+          "When the command ends, groundwork repeats it in a network of its own, or prints a remedy",
       );
     }
   }

@@ -1,120 +1,128 @@
-/** Finds the programs in a child process that follow no detours, and so could reach another program's port. */
-import { basename, delimiter, resolve, sep } from "node:path";
+/**
+ * Beside a taken port, a test may start only Node.js, Deno, our clients and the installed tools that
+ * we know to be harmless, directly or in a shell line of plain commands. No script is read.
+ */
+import { basename, delimiter, resolve } from "node:path";
 import type { Child } from "./current_detours.ts";
 import type { ProgramRules } from "./detour.ts";
 import { isPermitted } from "./permissions.ts";
+import {
+  clientNamed,
+  isOffline,
+  isProjectFile,
+  kindOf,
+  startsNode,
+  withoutQuotes,
+} from "./program_kinds.ts";
 import { readFileSync, statSync } from "./real_files.ts";
 
-const SHELL = /^(?:(?:ba|da|k|z)?sh|cmd|source|\.)$/;
-const LINE_OPTION = /^(?:-[a-z]*c|\/c)$/;
-/** The words that may come before a command's program: keywords, launchers, their options, and assignments. */
-const PREFIX =
-  /^(?:[!{]|if|then|elif|else|do|while|until|time|exec|(?:.*\/)?env|sudo|nohup|nice|timeout|xargs|-.*|\d+\w?|\w+=.*)$/s;
-const TOKEN =
-  /#.*|(?<end>[;&|\n`()])|(?<word>(?:"(?:[^"\\]|\\[^])*"|'[^']*'|\\[^]|[^\s;&|`()"'\\])+)/g;
-const QUOTED = /"(?<double>(?:[^"\\]|\\[^])*)"|'(?<single>[^']*)'/g;
-const SUBSTITUTION = /\$\((?<line>[^()]*)\)/g;
+const SHELL = /^(?:(?:ba|da|k|z)?sh|cmd)$/;
+/** A login shell is left out, since its profile is a script. */
+const LINE_OPTIONS = /^(?:-[eux]*c|(?:\/[ds] )*\/c)$/;
+const TOKEN = /\d?>&\d|(?<end>[;&|\n])|(?<word>(?:"(?:[^"\\]|\\.)*"|'[^']*'|\\.|[^\s;&|"'\\])+)/g;
+/** Substitutions, sockets of the shell, and the variables that choose a program or load the preload. */
+const NOT_PLAIN = /`|[$<>]\(|\/dev\/tcp\/|\b(?:PATH|NODE_OPTIONS)\b|(?:^|\s)#/;
+const ASSIGNMENT = /^\w+=/;
+const OUR_CLIENT = /[\\/]groundwork-clients-\w+[\\/]/;
 const MAX_SCRIPT_BYTES = 262_144;
-const MAX_DEPTH = 8;
 
-/** Returns the words of each command in a shell's text. */
-function splitScript(text: string): string[][] {
+/** Returns the words of each command in a line, from its program on. */
+function splitLine(line: string): string[][] {
   const commands: string[][] = [[]];
-  for (const { groups } of text.replaceAll("\\\n", " ").matchAll(TOKEN)) {
+  for (const { groups } of line.matchAll(TOKEN)) {
     const { end, word } = groups!;
+    const words = commands.at(-1)!;
     if (end) commands.push([]);
-    if (word) commands.at(-1)!.push(word.replace(QUOTED, "$<double>$<single>"));
+    if (word && (words.length > 0 || !ASSIGNMENT.test(word))) words.push(word.replace(/["']/g, ""));
   }
-  const inner = [...text.matchAll(SUBSTITUTION)].flatMap(([, line]) => splitScript(line!));
-  return [...commands, ...inner];
+  return commands.filter((words) => words.length > 0);
 }
 
-/** Returns a script's text, `""` for a large file, and `undefined` if there is no file that may be read. */
+/** Returns a file's text, `""` if it is large or may not be read, and `undefined` if there is none. */
 function readProgram(path: string): string | undefined {
   try {
-    if (!isPermitted({ name: "read", path })) return undefined;
+    if (!isPermitted({ name: "read", path })) return "";
     return statSync(path).size > MAX_SCRIPT_BYTES ? "" : readFileSync(path, "latin1");
-  } catch {
-    return undefined;
+  } catch (error) {
+    return /^(?:ENOENT|ENOTDIR|EISDIR)$/.test((error as { code: string }).code) ? undefined : "";
   }
 }
 
-class Search {
-  readonly #rules: ProgramRules;
-  readonly #folders: readonly string[];
-  #cwd: string;
-  #led: readonly string[];
-
-  constructor(rules: ProgramRules, { cwd = ".", path = "", led = [] }: Child) {
-    this.#led = led;
-    this.#rules = rules;
-    this.#folders = path.split(delimiter);
-    const here = isPermitted({ name: "read", path: "." }) ? "." : rules.root;
-    this.#cwd = resolve(here, cwd instanceof URL ? decodeURIComponent(cwd.pathname) : cwd || ".");
-  }
-
-  inCommand(words: readonly string[], depth: number): string | undefined {
-    const { port, unled, clients, replaced, approved } = this.#rules;
-    const mayHavePort = new RegExp(`(?:\\b|-p)${port}\\b|\\$`);
-    if (words.some((word) => word.includes("/dev/tcp/") && mayHavePort.test(word))) return "bash";
-
-    const start = words.findIndex((word) => !PREFIX.test(word));
-    if (start === -1 || depth > MAX_DEPTH) return undefined;
-    const [program = "", ...args] = words.slice(start);
-    const name = basename(program).replace(/\.exe$/i, "");
-    if (name === "trap" || name === "eval") return this.#inScript(args.join(" "), depth);
-    if (name === "cd") this.#cwd = resolve(this.#cwd, args[0] ?? "");
-    if (replaced.includes(program) || approved.includes(`${name} ${args[0] ?? ""}`)) {
-      return undefined;
-    }
-    if (this.#led.includes(name)) return undefined;
-    if (args.length === 1 && args[0] === "--version") return undefined;
-
-    // A variable could name any program.
-    if (name.includes("$") || new RegExp(unled).test(name)) return name;
-    if (new RegExp(clients).test(name)) return mayHavePort.test(args.join(" ")) ? name : undefined;
-    return SHELL.test(name) ? this.#inShell(args, depth) : this.#inFile(program, depth);
-  }
-
-  #inScript(text: string, depth: number): string | undefined {
-    for (const words of splitScript(text)) {
-      const found = this.inCommand(words, depth + 1);
-      if (found !== undefined) return found;
-    }
-    return undefined;
-  }
-
-  #inShell(args: readonly string[], depth: number): string | undefined {
-    const option = args.findIndex((arg) => LINE_OPTION.test(arg));
-    if (option !== -1) return this.#inScript(args.slice(option + 1).join(" "), depth);
-
-    this.#led = [];
-    const file = args.find((arg) => !arg.startsWith("-")) ?? "";
-    const path = resolve(this.#cwd, file);
-    const text = readProgram(path);
-    return text === undefined && path.includes("$") ? file : this.#inScript(text ?? "", depth);
-  }
-
-  /** A script counts as its interpreter. */
-  #inFile(program: string, depth: number): string | undefined {
-    for (const folder of basename(program) === program ? this.#folders : [""]) {
-      const path = resolve(this.#cwd, folder, program);
-      const text = readProgram(path);
-      if (text === undefined) continue;
-
-      const interpreter = /^#!(?<line>.*)/.exec(text)?.[1]?.trim().split(/\s+/);
-      if (interpreter) return this.inCommand([...interpreter, path], depth + 1);
-      const isOwn = path.startsWith(this.#rules.root + sep) && !path.includes("node_modules");
-      return isOwn ? basename(path) : undefined;
-    }
-    // After a `cd` to a computed folder, the file is unknown.
-    return this.#cwd.includes("$") && program.includes("/") && !/^[/$]/.test(program)
-      ? program
-      : undefined;
-  }
+function findFile(program: string, cwd: string, { path = "" }: Child): string | undefined {
+  const folders = basename(program) === program ? path.split(delimiter) : [""];
+  return folders.map((folder) => resolve(cwd, folder, program))
+    .find((file) => readProgram(file) !== undefined);
 }
 
-/** Returns the name of the first such program, looking into shell lines and scripts. */
+function nameOf(program: string): string {
+  return basename(program).replace(/\.(?:exe|cmd)$/i, "");
+}
+
+function isHarmless(
+  words: readonly string[],
+  cwd: string,
+  child: Child,
+  rules: ProgramRules,
+): boolean {
+  const [program = "", ...args] = words;
+  const name = nameOf(program);
+  if (child.led?.includes(name) || rules.replaced.includes(program)) return true;
+  if (rules.commands.includes(withoutQuotes([name, ...args].join(" ")))) return true;
+
+  const file = findFile(program, cwd, child) ?? "";
+  if (file === "" && program.includes("/")) return false;
+  if (OUR_CLIENT.test(file)) return true;
+  // Their own task runners start programs without asking us.
+  if (name === "node" || name === "deno") return args[0] !== "--run" && args[0] !== "task";
+  if (name === "env") return args.length === 0 || isHarmless(args, cwd, child, rules);
+
+  const kind = kindOf(name);
+  if (kind !== "runtime" && startsNode(file, readProgram(file) ?? "")) return true;
+  if (isProjectFile(file, rules.root)) return false;
+
+  const { defaultPort = rules.protocol } = clientNamed(name) ?? {};
+  const hasOtherProtocol = rules.protocol > 0 && defaultPort !== rules.protocol;
+  return kind === "led" || kind === "utility" || hasOtherProtocol || isOffline(name, args);
+}
+
+function findInLine(
+  line: string,
+  start: string,
+  child: Child,
+  rules: ProgramRules,
+): string | undefined {
+  // A package manager adds its own arguments to a script.
+  const text = `${withoutQuotes(line)} `;
+  const isJudged = (script: string) =>
+    text.startsWith(`${script} `) && !/[;&|\n$`<>]/.test(text.slice(script.length));
+  if (rules.scripts.some(isJudged)) return undefined;
+  if (NOT_PLAIN.test(line)) return "a shell script";
+
+  let cwd = start;
+  for (const words of splitLine(line)) {
+    if (!isHarmless(words, cwd, child, rules)) return nameOf(words[0]!);
+    if (words[0] === "cd") cwd = resolve(cwd, words[1] ?? "");
+  }
+  return undefined;
+}
+
+/** Returns the name of the first program in a child process that the rule does not allow. */
 export function findUnledProgram(child: Child, rules: ProgramRules): string | undefined {
-  return new Search(rules, child).inCommand(child.command, 0);
+  const { command, cwd: given } = child;
+  const here = isPermitted({ name: "read", path: "." }) ? "." : rules.root;
+  const cwd = resolve(
+    here,
+    given instanceof URL ? decodeURIComponent(given.pathname) : given || "",
+  );
+
+  const [program = "", ...args] = command;
+  const name = nameOf(program);
+  if (SHELL.test(name) && LINE_OPTIONS.test(args.slice(0, -1).join(" "))) {
+    const line = name === "cmd" ? args.at(-1)!.replace(/^"(.*)"$/s, "$1") : args.at(-1)!;
+    return findInLine(line, cwd, child, rules);
+  }
+
+  // A missing program fails with its usual error. Windows may find it under another extension.
+  const isMissing = delimiter === ":" && child.path !== undefined && !findFile(program, cwd, child);
+  return isMissing || isHarmless(command, cwd, child, rules) ? undefined : name;
 }

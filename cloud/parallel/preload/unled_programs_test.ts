@@ -1,60 +1,82 @@
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { folderWith } from "../../testing/_test_folder.ts";
 import { findUnledProgram } from "./unled_programs.ts";
 
 const FILES = {
-  "seed": "#!/usr/bin/env python3\n",
-  "setup": "#!/bin/sh\n# python3 is slow\nif true; then ./seed; fi\n",
-  "loop": "#!/bin/sh\n./loop\n",
-  "native": "\x7fELF",
+  "app/seed": "#!/usr/bin/env python3\n",
+  "app/cli": "#!/usr/bin/env node\n",
+  "app/tools/sort": "#!/bin/sh\nexec node a.js\n",
+  "app/node_modules/.bin/shimmed": '#!/bin/sh\nif true; then\n  exec node  "../a.js" "$@"\nfi',
+  "app/node_modules/.bin/prisma": "#!/usr/bin/env node\n",
+  "installed/reset-db": "\x7fELF",
+  "installed/redis-cli": "\x7fELF",
+  "groundwork-clients-a1/valkey-cli": "#!/bin/sh\n",
 };
+const SCRIPT = "a shell script";
 
-/** Each has a shell's line, and the program that it must not start. */
-const CASES: readonly (readonly [line: string, found?: string])[] = [
+/** Each has a shell's line or a command, and the program that it must not start. */
+const CASES: readonly (readonly [given: string | string[], found?: string])[] = [
   ["/usr/bin/python3 a.py", "python3"],
-  ["true && A='b c' timeout 5 python3 a.py", "python3"],
-  ['echo "$(python3 a.py)"', "python3"],
-  ["sh -ec 'python3 a.py'", "python3"],
-  ["./seed", "python3"],
-  ["sh setup", "python3"],
-  ["./native", "native"],
+  ["true && A='b c' timeout 5 python3 a.py", "timeout"],
+  ['echo "$(python3 a.py)"', SCRIPT],
+  ["sh -ec 'python3 a.py'", "sh"],
+  ["./seed --help", "seed"],
+  ["sh setup.sh", "sh"],
+  ["tools/sort", "sort"],
+  ["cd tools && ./sort", "sort"],
+  ['cd "$HERE" && ./sort', "sort"],
   ["PY=python3; $PY a.py", "$PY"],
-  ["${PYTHON:-python3} a.py", "${PYTHON:-python3}"],
-  ['cd "$(dirname "$0")"; ./seed', "./seed"],
-  ['trap "python3 a.py" EXIT', "python3"],
-  ['. "$HERE/lib.sh"; reset_db', "$HERE/lib.sh"],
-  ['trap "rm -f a" EXIT'],
-  ['exec "$basedir/node" a.js'],
-  ["cd $(dirname $0)/.. && git status"],
+  ['trap "python3 a.py" EXIT', "trap"],
+  [". lib.sh; reset_db", "."],
+  ['export PATH="$PWD/tools:$PATH"; reset-db', SCRIPT],
+  ["PATH=tools sort", SCRIPT],
+  ['find . -name "*.py" -exec {} \\;', "find"],
+  ["for a in 1; do ./seed; done", "do"],
+  ["(./seed)", "seed)"],
   ["nc localhost 6379", "nc"],
-  ["echo FLUSHALL >/dev/tcp/localhost/6379", "bash"],
-  ["/usr/bin/redis-cli flushall", "redis-cli"],
-  ["redis-cli flushall"],
-  ["nc localhost 8080"],
-  ["git commit -m 'a; python3 b'"],
+  ["echo FLUSHALL >/dev/tcp/localhost/6379", SCRIPT],
+  ["redis-cli flushall", "redis-cli"],
+  ["prisma migrate reset", "prisma"],
+  ["sh test.sh; ./seed", "seed"],
+  ["deno task seed", "deno"],
+  [["env", "./seed"], "env"],
+  [["reset-db"], "reset-db"],
+  [["./seed"], "seed"],
+  [["/bin/sh", "-lc", "git status"], "sh"],
+  ["valkey-cli flushall"],
+  ["psql -c 'SELECT 1'"],
+  ["git status"],
+  ["cd tools && A=1 git commit -m 'a; python3 (b)' 2>&1 | tail -n $LINES >/dev/null"],
   ["ffmpeg -i python3"],
+  ["find . -name '*.py'"],
   ["python3 --version"],
-  ["prisma generate"],
-  ["./loop"],
+  ["./cli && shimmed && node a.js && deno test && npm test"],
+  ["docker ps"],
+  ['A="$(pwd)" sh test.sh'],
+  ["A=\"$(pwd)\" sh test.sh --grep 'a b'"],
+  [["/bin/sh", "test.sh"]],
+  [["flock", "-xn", "3"]],
+  [["not-installed"]],
 ];
 
-ifAllowed.test("`findUnledProgram()` looks into shell lines and scripts", () => {
-  using folder = temporaryFolder();
-  for (const [name, text] of Object.entries(FILES)) {
-    Deno.writeTextFileSync(`${folder.path}/${name}`, text);
-  }
+ifAllowed.test("`findUnledProgram()` allows only the programs that are known to be harmless", {
+  ignore: Deno.build.os === "windows",
+}, () => {
+  using folder = folderWith(FILES);
+  const root = `${folder.path}/app`;
+  const path = ["app/node_modules/.bin", "installed", "groundwork-clients-a1"]
+    .map((name) => `${folder.path}/${name}`).join(":") + ":/usr/bin";
   const rules = {
-    port: 6_379,
-    unled: "^(?:python3|prisma|redis-cli)$",
-    clients: "^nc$",
-    replaced: ["redis-cli"],
-    approved: ["prisma generate"],
-    root: folder.path,
+    protocol: 6_379,
+    replaced: ["docker"],
+    scripts: ["A=$(pwd) sh test.sh"],
+    commands: ["sh test.sh"],
+    root,
   };
 
-  for (const [line, found] of CASES) {
-    const child = { command: ["/bin/sh", "-c", line], cwd: folder.path, path: "" };
-    assertEquals(findUnledProgram(child, rules), found, line);
+  for (const [given, found] of CASES) {
+    const command = typeof given === "string" ? ["/bin/sh", "-c", given] : given;
+    assertEquals(findUnledProgram({ command, cwd: root, path }, rules), found, String(given));
   }
 });

@@ -1,4 +1,5 @@
 /** The programs that test commands run, by the way in which they connect to servers. */
+import { sep } from "node:path";
 
 /** A `led` program follows detours, and a `utility` changes no server's data. */
 export type ProgramKind = "led" | "utility" | "client" | "runtime" | "unknown";
@@ -26,7 +27,11 @@ const UTILITIES = [
   "stat", "tac", "tar", "tput", "ulimit", "umask", "uname", "uniq", "unzip", "whoami", "yes", "zip",
   "actionlint", "attw", "cspell", "dprint", "hadolint", "markdownlint", "markdownlint-cli2",
   "oxfmt", "publint", "ruff", "shellcheck", "shfmt", "stylelint", "tsgo", "typos",
-  "vue-tsc", "yamllint",
+  "vue-tsc", "yamllint", "ffmpeg", "ffprobe", "convert", "magick", "gm", "identify", "pdftotext",
+  "pdftoppm", "pandoc", "dot", "xz", "zstd", "bzip2", "hg", "sl", "watchman", "ps", "pgrep", "lsof",
+  "getconf", "ldd", "lscpu", "sysctl", "sw_vers", "stty", "mkfifo", "taskkill", "tasklist", "where",
+  "chrome", "chromium", "chrome-headless-shell", "headless_shell", "google-chrome", "Chromium",
+  "Google Chrome", "Google Chrome for Testing", "msedge", "firefox", "pw_run.sh",
 ];
 /** The subcommands of other runtimes that only work on files. */
 const OFFLINE_COMMAND =
@@ -75,27 +80,34 @@ const RUNTIMES = [
   "atlas", "flyway", "liquibase", "sqitch", "sqlx", "diesel",
 ];
 
-const SOCKET_TOOLS = /^(?:nc|ncat|netcat|socat|telnet)$/;
+const NODE_SHEBANG = /^#!.*\bnode\b/;
+/** pnpm's shims are shell scripts. */
+const NODE_SHIM = /^\s*exec node /m;
 
 export function clientNamed(program: string): Client | undefined {
   return CLIENTS.find(({ names }) => names.test(program));
 }
 
-/** Returns the patterns of the programs that could reach a port by themselves, and of those that need its number. */
-export function describeUnled(port: number): { unled: string; clients: string } {
-  const patternsOf = (clients: readonly Client[]) => clients.map(({ names }) => names.source);
-  const runtimes = `^(?:${RUNTIMES.filter((name) => name !== "deno").join("|")})[\\d.]*$`;
-  const defaults = CLIENTS.filter(({ defaultPort }) => defaultPort === port);
-  return {
-    unled: [runtimes, ...patternsOf(defaults)].join("|"),
-    clients: [SOCKET_TOOLS.source, ...patternsOf(CLIENTS)].join("|"),
-  };
+/** Tells whether a file is a script of Node.js, or a package manager's shim for one. */
+export function startsNode(path: string, text: string): boolean {
+  return NODE_SHEBANG.test(text) || path.includes("node_modules") && NODE_SHIM.test(text);
+}
+
+/** Tells whether a file is the project's own. Its name then says nothing about what it does. */
+export function isProjectFile(path: string, root: string): boolean {
+  return path.startsWith(root + sep) && !path.includes("node_modules", root.length);
+}
+
+/** Returns a line in the form in which it is compared, since each launcher quotes in its own way. */
+export function withoutQuotes(line: string): string {
+  return line.replace(/["'\\]/g, "").trim();
 }
 
 /** Tells whether a program's arguments show that it connects to nothing. */
 export function isOffline(program: string, args: readonly string[]): boolean {
   if (args.length === 1 && /^--(?:version|help)$/.test(args[0]!)) return true;
   if (program === "find") return !args.some((arg) => /^-(?:exec|ok)/.test(arg));
+  if (program === "flock") return args.every((arg) => /^(?:-\w+|\d+)$/.test(arg));
   if (program === "openssl") return !args.some((arg) => /^s_(?:client|time)$/.test(arg));
   // Prisma asks the database for the types of SQL files.
   return OFFLINE_COMMAND.test(`${program} ${args[0]}`) && !args.includes("--sql");
