@@ -109,11 +109,12 @@ function findOwnFile(word: string, { folder, env }: Shell): string | undefined {
     return word.includes("node_modules") ? undefined : word;
   }
 
-  // The run puts its own Node.js and clients first in `PATH`.
-  if (word === "node" || kindOf(basename(word)) === "client") return undefined;
+  // Other names are not trusted anyway, and the run wraps whichever Node.js comes first.
+  const name = basename(word);
+  if (name === "node" || !/^(?:led|utility)$/.test(kindOf(name))) return undefined;
 
   const folders = isAbsolute(word) ? [dirname(word)] : env["PATH"]?.split(delimiter) ?? [];
-  const path = word && findProgram(basename(word), folders.map((at) => resolve(folder, at)));
+  const path = word && findProgram(name, folders.map((at) => resolve(folder, at)));
   return path && isProjectFile(path, resolve(".")) ? path : undefined;
 }
 

@@ -20,8 +20,11 @@ const SHELL = /^(?:(?:ba|da|k|z)?sh|cmd)$/;
 /** A login shell is left out, since its profile is a script. */
 const LINE_OPTIONS = /^(?:-[eux]*c|(?:\/[ds] )*\/c)$/;
 const TOKEN = /\d?>&\d|(?<end>[;&|\n])|(?<word>(?:"(?:[^"\\]|\\.)*"|'[^']*'|\\.|[^\s;&|"'\\])+)/g;
-/** Substitutions, sockets of the shell, and the variables that choose a program or load the preload. */
-const NOT_PLAIN = /`|[$<>]\(|\/dev\/tcp\/|\b(?:PATH|NODE_OPTIONS)\b|(?:^|\s)#/;
+/**
+ * Substitutions, comments, sockets of the shell, and the variables that choose a program or load the
+ * preload. Our `node` in `PATH` loads it again.
+ */
+const NOT_PLAIN = /`|[$<>]\(|\/dev\/tcp\/|\bPATH\b|\bNODE_OPTIONS(?!=[^\s;&|]* node )|(?:^|\s)#/;
 const ASSIGNMENT = /^\w+=/;
 const OUR_CLIENT = /[\\/]groundwork-clients-\w+[\\/]/;
 const MAX_SCRIPT_BYTES = 262_144;

@@ -47,6 +47,8 @@ const CASES: readonly (readonly [given: string | string[], found?: string])[] = 
   ["valkey-cli flushall"],
   ["psql -c 'SELECT 1'"],
   ["git status"],
+  ["NODE_OPTIONS=--no-warnings node a.js"],
+  ["NODE_OPTIONS= deno test", SCRIPT],
   ["cd tools && A=1 git commit -m 'a; python3 (b)' 2>&1 | tail -n $LINES >/dev/null"],
   ["ffmpeg -i python3"],
   ["find . -name '*.py'"],
