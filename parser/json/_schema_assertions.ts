@@ -6,8 +6,9 @@ import type { SchemaDocuments } from "./_schema_documents.ts";
 import { ENCODINGS } from "./_schema_encodings.ts";
 import { hasFormat } from "./_schema_formats.ts";
 import { KEYWORDS_BY_TYPE } from "./_schema_keywords.ts";
+import { type Assertion, MESSAGES, sizeOf } from "./_schema_messages.ts";
 import { type Finding, notAmong } from "./_schema_problems.ts";
-import { isObject, isOpaque, namesOf, show, ValueIds } from "./_schema_values.ts";
+import { isObject, isOpaque, show, ValueIds } from "./_schema_values.ts";
 
 /** The choices that the specification leaves to a validator. */
 export interface Strictness {
@@ -18,29 +19,19 @@ export interface Strictness {
   readonly admitsOpaque?: boolean;
 }
 
-const TYPES: Readonly<Record<string, string>> = {
-  array: "an array",
-  boolean: "true or false",
-  integer: "an integer",
-  null: "null",
-  number: "a number",
-  object: "an object",
-  string: "a string",
-};
-
-const BOUNDS: readonly { keyword: string; words: string; holds: (order: number) => boolean }[] = [
-  { keyword: "maximum", words: "at most", holds: (order) => order <= 0 },
-  { keyword: "minimum", words: "at least", holds: (order) => order >= 0 },
-  { keyword: "exclusiveMaximum", words: "below", holds: (order) => order < 0 },
-  { keyword: "exclusiveMinimum", words: "above", holds: (order) => order > 0 },
+const BOUNDS: readonly { keyword: Assertion; holds: (order: number) => boolean }[] = [
+  { keyword: "maximum", holds: (order) => order <= 0 },
+  { keyword: "minimum", holds: (order) => order >= 0 },
+  { keyword: "exclusiveMaximum", holds: (order) => order < 0 },
+  { keyword: "exclusiveMinimum", holds: (order) => order > 0 },
 ];
 
-/** The keywords that limit a size, and its unit in a message. */
-type SizeKeywords = Readonly<Record<"max" | "min" | "unit", string>>;
+/** The keywords that limit a size. */
+type SizeKeywords = Readonly<Record<"max" | "min", Assertion>>;
 
-const LENGTH: SizeKeywords = { max: "maxLength", min: "minLength", unit: "characters" };
-const ITEMS: SizeKeywords = { max: "maxItems", min: "minItems", unit: "items" };
-const MEMBERS: SizeKeywords = { max: "maxProperties", min: "minProperties", unit: "members" };
+const LENGTH: SizeKeywords = { max: "maxLength", min: "minLength" };
+const ITEMS: SizeKeywords = { max: "maxItems", min: "minItems" };
+const MEMBERS: SizeKeywords = { max: "maxProperties", min: "minProperties" };
 
 /** Checks the values of one evaluation. */
 export class Assertions {
@@ -72,14 +63,12 @@ export class Assertions {
 
     const { format } = schema;
     if (this.#strictness.checksFormats && typeof format === "string" && !hasFormat(value, format)) {
-      const describe = () => `must be a valid ${format}, not ${show(value)}`;
-      findings.push({ keyword: "format", describe });
+      findings.push(broken(schema, "format", value));
     }
 
     const isEncoded = this.#strictness.checksFormats && ENCODINGS.get(schema.contentEncoding);
     if (isEncoded && typeof value === "string" && !isEncoded(value)) {
-      const describe = () => `must be in ${schema.contentEncoding}, not ${show(value)}`;
-      findings.push({ keyword: "contentEncoding", describe });
+      findings.push(broken(schema, "contentEncoding", value));
     }
     return findings;
   }
@@ -90,7 +79,7 @@ export class Assertions {
     if (this.#strictness.admitsOpaque && isOpaque(value) && types.includes("object")) return;
 
     if (types.length > 0 && !types.some((type) => hasType(value, type))) {
-      fail(() => `must be ${types.map((type) => TYPES[type]).join(" or ")}, not ${show(value)}`);
+      findings.push(broken(schema, "type", value));
     } else if (isOpaque(value) && KEYWORDS_BY_TYPE.object!.some((keyword) => keyword in schema)) {
       fail(() => `must be a plain object, not ${show(value)}`);
     } else if (typeof value === "number" && (this.#strictness.isStrict || types.length > 0)) {
@@ -111,35 +100,35 @@ export class Assertions {
     }
     if (schema.const !== undefined && !this.#ids.areEqual(schema.const, value)) {
       findings.push({
-        keyword: "const",
-        describe: () => `must be ${show(schema.const)}, not ${show(value)}`,
+        ...broken(schema, "const", value),
         literals: { lists: [[schema.const]], value, isTag: true },
       });
     }
   }
 
   #checkString(schema: Keywords, value: string, findings: Finding[]): void {
-    checkSize(schema, LENGTH, () => [...value].length, findings);
+    checkSize(schema, LENGTH, value, findings);
 
     const pattern = schema.pattern as string | undefined;
     if (pattern !== undefined && !this.#documents.patternOf(pattern).test(value)) {
-      const describe = () => `must match /${pattern}/, unlike ${show(value)}`;
-      findings.push({ keyword: "pattern", describe });
+      findings.push(broken(schema, "pattern", value));
     }
   }
 
   #checkArray(schema: Keywords, value: unknown[], findings: Finding[]): void {
-    checkSize(schema, ITEMS, () => value.length, findings);
+    checkSize(schema, ITEMS, value, findings);
     if (schema.uniqueItems === true && !this.#ids.areDistinct(value)) {
-      findings.push({ keyword: "uniqueItems", describe: () => "must have no item twice" });
+      findings.push(broken(schema, "uniqueItems", value));
     }
   }
 
   #checkObject(schema: Keywords, value: Keywords, findings: Finding[]): void {
-    checkSize(schema, MEMBERS, () => namesOf(value).length, findings);
+    checkSize(schema, MEMBERS, value, findings);
 
     for (const name of (schema.required ?? []) as string[]) {
-      if (!hasMember(value, name)) findings.push(this.#missing("required", name, ""));
+      if (!hasMember(value, name)) {
+        findings.push(missingMember(this.#strictness, "required", name, ""));
+      }
     }
 
     const dependent = (schema.dependentRequired ?? {}) as Record<string, string[]>;
@@ -148,48 +137,55 @@ export class Assertions {
       const isDraft07 = this.#documents.resourceOf(schema).dialect.draft === "07";
       const keyword = isDraft07 ? "dependencies" : "dependentRequired";
       for (const name of names.filter((name) => !hasMember(value, name))) {
-        findings.push(this.#missing(keyword, name, ` beside ${show(present)}`));
+        findings.push(missingMember(this.#strictness, keyword, name, ` beside ${show(present)}`));
       }
     }
   }
+}
 
-  #missing(keyword: string, name: string, because: string): Finding {
-    const missing = [[name]];
-    return this.#strictness.isStrict
-      ? { keyword, missing, at: name, describe: () => `is required${because}` }
-      : { keyword, missing, describe: () => `must have a member ${show(name)}${because}` };
-  }
+/** The finding for a member that an object lacks. */
+export function missingMember(
+  { isStrict }: Strictness,
+  keyword: string,
+  name: string,
+  because: string,
+): Finding {
+  const missing = [[name]];
+  return isStrict
+    ? { keyword, missing, at: name, describe: () => `is required${because}` }
+    : { keyword, missing, describe: () => `must have a member ${show(name)}${because}` };
+}
+
+function broken(schema: Keywords, keyword: Assertion, value: unknown): Finding {
+  return { keyword, describe: () => MESSAGES[keyword](schema[keyword])(value) };
 }
 
 function checkSize(
   schema: Keywords,
-  { max, min, unit }: SizeKeywords,
-  measure: () => number,
+  { max, min }: SizeKeywords,
+  value: unknown,
   findings: Finding[],
 ): void {
   const most = schema[max] as number | undefined;
   const least = schema[min] as number | undefined;
   if (most === undefined && least === undefined) return;
 
-  const size = measure();
-  const fail = (keyword: string, wanted: string) =>
-    findings.push({ keyword, describe: () => `must have ${wanted} ${unit}, and has ${size}` });
-  if (most !== undefined && !(size <= most)) fail(max, `at most ${most}`);
-  if (least !== undefined && !(size >= least)) fail(min, `at least ${least}`);
+  const size = sizeOf(value);
+  if (most !== undefined && !(size <= most)) findings.push(broken(schema, max, value));
+  if (least !== undefined && !(size >= least)) findings.push(broken(schema, min, value));
 }
 
 function checkNumber(schema: Keywords, value: Numeric, findings: Finding[]): void {
-  for (const { keyword, words, holds } of BOUNDS) {
+  for (const { keyword, holds } of BOUNDS) {
     const limit = schema[keyword] as Numeric | undefined;
     if (limit !== undefined && !holds(compare(value, limit))) {
-      findings.push({ keyword, describe: () => `must be ${words} ${limit}, not ${value}` });
+      findings.push(broken(schema, keyword, value));
     }
   }
 
   const factor = schema.multipleOf as Numeric | undefined;
   if (factor !== undefined && !decimalOf(value).isMultipleOf(decimalOf(factor))) {
-    const describe = () => `must be a multiple of ${factor}, unlike ${value}`;
-    findings.push({ keyword: "multipleOf", describe });
+    findings.push(broken(schema, "multipleOf", value));
   }
 }
 

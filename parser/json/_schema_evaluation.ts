@@ -21,6 +21,7 @@ import {
 import type { Schema } from "./_schema_keywords.ts";
 import {
   type Finding,
+  FORBIDDEN,
   inPart,
   MAX_ISSUES,
   type Problem,
@@ -168,7 +169,7 @@ export class Evaluation {
 
   #apply(schema: Schema, value: unknown, around: Place): Outcome {
     const outcome = new Outcome(this.#documents.usesUnevaluated);
-    if (schema === false) outcome.fail("false", () => "must not be there");
+    if (schema === false) outcome.add([FORBIDDEN]);
     if (typeof schema === "boolean") return outcome;
 
     const resource = this.#documents.resourceOf(schema);

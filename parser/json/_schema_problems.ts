@@ -69,14 +69,20 @@ function countOf(problems: readonly Problem[]): number {
   return problems.reduce((sum, problem) => sum + ("step" in problem ? problem.count : 1), 0);
 }
 
+/** The finding of the schema `false`. */
+export const FORBIDDEN: Finding = { keyword: "false", describe: () => "must not be there" };
+
+/** The message for a value that is none of the literals in some lists, up to that value. */
+export function describeLiterals(lists: Literals["lists"]): string {
+  const allowed = [...new Set(lists.flat())];
+  const shown = allowed.slice(0, MAX_SHOWN_LITERALS).map(show).join(", ");
+  const others = allowed.length - MAX_SHOWN_LITERALS;
+  return `must be one of ${shown}${others > 0 ? ` and ${others} more` : ""}, not `;
+}
+
 /** The finding for a value that is none of the literals in some lists. */
 export function notAmong(lists: Literals["lists"], value: unknown, isTag: boolean): Finding {
-  const describe = () => {
-    const allowed = [...new Set(lists.flat())];
-    const shown = allowed.slice(0, MAX_SHOWN_LITERALS).map(show).join(", ");
-    const others = allowed.length - MAX_SHOWN_LITERALS;
-    return `must be one of ${shown}${others > 0 ? ` and ${others} more` : ""}, not ${show(value)}`;
-  };
+  const describe = () => describeLiterals(lists) + show(value);
   return { keyword: "enum", describe, literals: { lists, value, isTag } };
 }
 

@@ -24,6 +24,7 @@ import { issuesOf, type SchemaIssue } from "./_schema_problems.ts";
 import type { StrictInstance, TypeNames } from "./_schema_types.ts";
 import { show } from "./_schema_values.ts";
 import { compileChecker } from "./compiled/checker.ts";
+import { compileLister } from "./compiled/lister.ts";
 import { compileValidator } from "./compiled/validator.ts";
 import { WhenHot } from "./compiled/when_hot.ts";
 import { compileWriter } from "./compiled/writer.ts";
@@ -178,6 +179,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
   /** The schema in the keywords of draft 2020-12, once it has been asked for. */
   #upgraded: Schema | undefined;
   readonly #validator = new WhenHot(() => compileValidator(this.#documents, this.#strictness));
+  readonly #lister = new WhenHot(() => compileLister(this.#documents, this.#strictness));
   /** Gives the output of most valid values, if the schema can change a value. */
   #checker: WhenHot<unknown> | undefined;
   #standard: StandardSchema<Value, Output>["~standard"] | undefined;
@@ -351,10 +353,9 @@ export class JsonSchema<Value = unknown, Output = Value> {
       const quick = this.#quickOutputOf(input);
       if (quick !== undefined) return { value: quick as Output };
 
-      const { value, problems } = this.#outputOf(input);
-      const issues = issuesOf(problems)
-        .map(({ path, message }) => ({ message, path: tokensOf(path) }));
-      return issues.length > 0 ? { issues } : { value: value as Output };
+      const { value, issues } = this.#resultOf(input);
+      if (issues.length === 0) return { value: value as Output };
+      return { issues: issues.map(({ path, message }) => ({ message, path: tokensOf(path) })) };
     };
     const jsonSchema = { input: source, output: source };
     return { version: 1, vendor: "groundwork", validate, jsonSchema };
@@ -395,7 +396,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
    */
   validate(value: unknown): SchemaIssue[] {
     if (this.#validator.decide(value)) return [];
-    return issuesOf(this.#newEvaluation().problemsOf(this.#documents.root, value));
+    return this.#lister.decide(value) ??
+      issuesOf(this.#newEvaluation().problemsOf(this.#documents.root, value));
   }
 
   /**
@@ -419,8 +421,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
     const quick = this.#quickOutputOf(value);
     if (quick !== undefined) return quick as Output;
 
-    const output = this.#outputOf(value);
-    if (output.problems.length > 0) throw new SchemaValidationError(issuesOf(output.problems));
+    const output = this.#resultOf(value);
+    if (output.issues.length > 0) throw new SchemaValidationError(output.issues);
     return output.value as Output;
   }
 
@@ -428,6 +430,17 @@ export class JsonSchema<Value = unknown, Output = Value> {
   #quickOutputOf(value: unknown): unknown {
     if (this.#checker !== undefined) return this.#checker.decide(value);
     return this.#validator.decide(value) ? value : undefined;
+  }
+
+  /** Gives the output of any value, which is of use only if there are no issues. */
+  #resultOf(given: unknown): { value: unknown; issues: SchemaIssue[] } {
+    // A default may supply a required property.
+    const addsDefaults = this.#kind !== "loaded" && this.#documents.usesDefaults;
+    const issues = addsDefaults ? undefined : this.#lister.decide(given);
+    if (issues?.length) return { value: given, issues };
+
+    const { value, problems } = this.#outputOf(given);
+    return { value, issues: issuesOf(problems) };
   }
 
   #outputOf(value: unknown): SchemaOutput {

@@ -184,8 +184,12 @@ export class Program {
     return getOrInsert(this.#constants, value, () => `constant${this.#constants.size}`);
   }
 
-  /** Returns the name of a schema's function of some purpose. Its body is written once, and later. */
-  declare(purpose: string, schema: Schema, body: () => string): string {
+  /**
+   * Returns the name of a schema's function of some purpose. Its body is written once, and later.
+   *
+   * @param more The parameters after `value` and `depth`.
+   */
+  declare(purpose: string, schema: Schema, body: () => string, more = ""): string {
     const names = this.#names.get(purpose) ?? new Map<Schema, string>();
     this.#names.set(purpose, names);
     const known = names.get(schema);
@@ -193,7 +197,7 @@ export class Program {
 
     const name = `${purpose}${names.size}`;
     names.set(schema, name);
-    this.#pending.push(() => `function ${name}(value, depth) {\n${body()}\n}`);
+    this.#pending.push(() => `function ${name}(value, depth, ${more}) {\n${body()}\n}`);
     return name;
   }
 

@@ -9,6 +9,7 @@ import { compilingAt } from "../_test_both_ways.ts";
 import { JsonSchema } from "../mod.ts";
 import { CALLS_BEFORE_COMPILING, CASES, drawCases } from "./_test_cases.ts";
 import { compileChecker } from "./checker.ts";
+import { compileLister } from "./lister.ts";
 import { compileValidator } from "./validator.ts";
 import { compileWriter, MIN_COPIED_ITEMS } from "./writer.ts";
 
@@ -60,6 +61,39 @@ Deno.test("A compiled schema has the evaluation's verdict for every value (seede
     }
   }
   if (IS_SHORT_FORM) assert(seen.true > CASES && seen.false > CASES, JSON.stringify(seen));
+});
+
+Deno.test("A compiled schema lists the evaluation's issues (seeded)", () => {
+  let listed = 0;
+  for (const { source, values, name } of drawCases()) {
+    const judges = compilingAt(Infinity, () => [
+      [new JsonSchema(source), { checksFormats: false, isStrict: false }],
+      [JsonSchema.strict(source), STRICT],
+    ]);
+    for (const [judge, strictness] of judges) {
+      const list = compileLister(judge["~judge"]().reader, strictness);
+      for (const [at, value] of values.entries()) {
+        const issues = list(value);
+        if (issues === undefined) continue;
+        assertEquals(issues, judge.validate(value), `value ${at} of ${name}`);
+        listed += issues.length;
+      }
+    }
+  }
+  if (IS_SHORT_FORM) assert(listed > CASES, `${listed} issues were listed`);
+});
+
+Deno.test("The issues of plain keywords are listed without the evaluation, up to 100", () => {
+  const properties = { "a/b": { type: "string" }, n: { minimum: 1, multipleOf: 2 } };
+  const items = { properties, required: ["id"], additionalProperties: false };
+  const value = Array(30).fill({ n: -1, "a/b": 1, "~": 2 });
+  const [judge, compiled] = [Infinity, 1]
+    .map((calls) => compilingAt(calls, () => new JsonSchema({ items })));
+  const expected = judge.validate(value);
+
+  using evaluated = stub(Evaluation.prototype, "problemsOf", () => []);
+  assertEquals(compiled.validate(value), expected);
+  assertEquals([expected.length, evaluated.calls.length], [100, 0]);
 });
 
 Deno.test("No keyword sends a valid value of JSON to the evaluation", () => {

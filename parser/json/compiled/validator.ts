@@ -60,7 +60,8 @@ function memberOf(name: string): string {
     ? value[${key}] : void 0)`;
 }
 
-function has(name: string): string {
+/** The condition that `value` has a member. It needs the variable `isPlain`. */
+export function has(name: string): string {
   return `${memberOf(name)} !== void 0`;
 }
 
