@@ -3,30 +3,30 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { keySlot } from "../redis_slots/key_slot.ts";
 import { failFastCommands, type SendCommand } from "../redis_slots/moving_slots.ts";
+import { createScriptRunner, isRefusal, type RunScript, type Script } from "./redis_scripts.ts";
 import type { RedisStoreClient } from "./redis_tier.ts";
 
 /** A load that takes longer stores nothing. It bounds what a process that dies leaves behind. */
 const LEASE_MS = 3_600_000;
 
-const TAKE = `
+export const TAKE: Script = {
+  sha1: "639ad966f6e689e41fae69d37666ec7f49ac6f18",
+  source: `
 redis.call("SADD", KEYS[1], ARGV[1])
-return redis.call("PEXPIRE", KEYS[1], ARGV[2])`;
+return redis.call("PEXPIRE", KEYS[1], ARGV[2])`,
+};
 
 /** The arguments are the token and, if there is a value, the text to replace and those of `SET`. */
-const FILL = `
+export const FILL: Script = {
+  sha1: "03fb72573c0f81e4bf8a673a582488e53ea97263",
+  source: `
 if redis.call("SREM", KEYS[1], ARGV[1]) == 0 then return 0 end
 if #ARGV == 1 then return 1 end
 redis.call("DEL", KEYS[1])
 if (redis.call("GET", KEYS[2]) or ARGV[2]) ~= ARGV[2] then return 0 end
 redis.call("SET", KEYS[2], unpack(ARGV, 3))
-return 1`;
-
-/** The replies of a server, proxy or mock that lacks scripts, or whose ACL forbids them or the lease's key. Clients share no error class. */
-const REFUSAL =
-  /\b(ERR|NOPERM|CROSSSLOT)\b|unknown command|unsupported|not (supported|implemented)/i;
-
-/** Temporary failures, which Redis 6 reports as `ERR` if they occur in a script. */
-const OUTAGE = /\b(OOM|READONLY|MISCONF|NOREPLICAS)\b|max number of clients/;
+return 1`,
+};
 
 /** The arguments of `SET` after the key; none for a value that is not kept. */
 type Content = readonly (string | number)[];
@@ -42,12 +42,6 @@ const LOCAL_ONLY: RedisLease = {
   fill: () => Promise.resolve(true),
   release: () => Promise.resolve(),
 };
-
-/** Whether the server will never run a command, as opposed to failing for now. */
-export function isRefusal(error: unknown): boolean {
-  const message = messageOf(error);
-  return REFUSAL.test(message) && !OUTAGE.test(message);
-}
 
 /** While a slot moves, a cluster refuses a command with two keys unless one node has both. */
 function isSlotMoving(error: unknown): boolean {
@@ -70,10 +64,12 @@ export function leaseKeyOf(name: string): string {
 /** Takes, fills and revokes leases, if the server allows that. */
 export class RedisLeases {
   readonly #send: SendCommand;
+  readonly #runScript: RunScript;
   readonly #warn = warnOnce("GROUNDWORK_NO_LEASES");
 
   constructor(client: RedisStoreClient) {
     this.#send = failFastCommands.get(client) ?? ((...words) => client.command(...words));
+    this.#runScript = createScriptRunner(this.#send);
   }
 
   /** Returns a new lease. If the server gives none, filling it stores nothing. */
@@ -82,7 +78,7 @@ export class RedisLeases {
       const token = crypto.randomUUID();
       // With both keys, a cluster refuses now if it would refuse to fill the value later.
       const keys = [leaseKeyOf(name), name];
-      const held = await this.#send("EVAL", TAKE, 2, ...keys, token, LEASE_MS);
+      const held = await this.#runScript(TAKE, 2, ...keys, token, LEASE_MS);
       if (Number(held) !== 1) return this.#doWithout(name, `EVAL returned ${held}`);
 
       return {
@@ -116,7 +112,7 @@ export class RedisLeases {
     const args = content.length === 0 ? [] : [oldText, ...content];
     const leaseKey = leaseKeyOf(name);
     try {
-      return Number(await this.#send("EVAL", FILL, 2, leaseKey, name, token, ...args)) === 1;
+      return Number(await this.#runScript(FILL, 2, leaseKey, name, token, ...args)) === 1;
     } catch (error) {
       if (!isSlotMoving(error)) throw error;
       return Number(await this.#send("SREM", leaseKey, token)) === 1;

@@ -2,7 +2,7 @@
  * Tells the runs of a server apart without `INFO`. Redis 7 neither saves nor replicates its script cache,
  * so a script with a random comment exists for one run only. A key gives all processes that script's hash.
  */
-import { isRefusal } from "./redis_leases.ts";
+import { isRefusal } from "./redis_scripts.ts";
 import type { RedisStoreClient } from "./redis_tier.ts";
 import { newToken } from "./tier.ts";
 

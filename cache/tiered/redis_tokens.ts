@@ -1,6 +1,6 @@
 import { deadline } from "../../_internal/time.ts";
 import { failFastCommands } from "../redis_slots/moving_slots.ts";
-import { isRefusal } from "./redis_leases.ts";
+import { isRefusal } from "./redis_scripts.ts";
 import { createRunReader, type Run } from "./redis_runs.ts";
 import type { RedisStoreClient } from "./redis_tier.ts";
 import { GENERATION, type LossChecks, type Marks, newToken, type Tokens } from "./tier.ts";
@@ -47,7 +47,7 @@ export class RedisTokens<K> implements Tokens, LossChecks<K> {
   }
 
   read(name: string): Promise<string | undefined> {
-    return name === GENERATION ? this.#awaitGeneration(this.#get(name)) : this.#get(name);
+    return name === GENERATION ? this.#awaitGeneration(this.#readGeneration()) : this.#get(name);
   }
 
   async create(name: string, token: string, ttlMs: number): Promise<string> {
@@ -97,6 +97,13 @@ export class RedisTokens<K> implements Tokens, LossChecks<K> {
 
   async #get(name: string): Promise<string | undefined> {
     return (await this.#client.command("GET", this.#keyOf(name)))?.toString();
+  }
+
+  /** Whoever needs the generation also asks for the run, so one command serves both where it can. */
+  async #readGeneration(): Promise<string | undefined> {
+    const comesWithRun = this.#run?.mainValue !== undefined;
+    const run = comesWithRun ? await this.#readRun(this.#keyOf(GENERATION)) : undefined;
+    return run?.mainValue ?? await this.#get(GENERATION);
   }
 
   #noteGeneration(token: string | undefined): string | undefined {
