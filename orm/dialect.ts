@@ -181,6 +181,10 @@ export interface Dialect {
   schemaText?(expression: string): string;
   /** The text before, between and after the operands of `LIKE`. */
   like(insensitive: boolean): readonly [before: string, between: string, after: string];
+  /** A faster form of `like()` or `ilike()` for a column, which it may name again. Definitions do not use it. */
+  readonly fastLike?:
+    | ((column: string, ignoresCase: boolean) => readonly [string, string, string])
+    | undefined;
   /**
    * The clause that sorts NULL last in ascending order and first in descending order; empty if that
    * is the default.

@@ -46,17 +46,18 @@ export function inline(dialect: Dialect, content: Sql): string {
 
 function withLiterals(dialect: Dialect, content: Sql): string {
   const { parameters } = content.compile(dialect);
-  const placeholder = (number: number) => dialect.literal(parameters[number - 1]!);
-  // Other programs evaluate a schema too, and SQLite's own functions cannot sort the keys of JSON.
-  const comparable: Dialect["comparable"] = (kind) =>
-    kind === "json" ? undefined : dialect.comparable(kind);
-  const { text } = content.prepare({ ...dialect, placeholder, comparable });
+  const text = content.prepare({
+    ...dialect,
+    placeholder: (number) => dialect.literal(parameters[number - 1]!),
+    // Other programs evaluate a schema too, and SQLite's own functions cannot sort the keys of JSON.
+    comparable: (kind) => kind === "json" ? undefined : dialect.comparable(kind),
+    fastLike: undefined,
+  }).text;
   return dialect.schemaText?.(text) ?? text;
 }
 
 function literal(dialect: Dialect, content: Sql): string {
-  const [parameter] = content.compile(dialect).parameters;
-  return dialect.literal(parameter ?? null);
+  return dialect.literal(content.compile(dialect).parameters[0] ?? null);
 }
 
 function referenceClause(

@@ -3,7 +3,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { refuseExtra } from "./condition_checks.ts";
 import { BAD_QUERY } from "../base/options.ts";
 import { Column } from "../column.ts";
-import { type Derived, expressionOf, Sql, sql, value } from "../sql.ts";
+import { type Derived, expressionOf, Sql, sql, type SqlChunk, value } from "../sql.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
 import { dialectCondition, text } from "./operands.ts";
 import type { NullableBy } from "./nulls.ts";
@@ -112,15 +112,45 @@ function likeness(
   pattern: string | Sql,
   ignoresCase: boolean | "unicode",
 ): Sql<boolean> {
+  const isNative = ignoresCase !== true && left instanceof Column && isPlainPattern(pattern);
   const part = (index: 0 | 1 | 2) =>
-    text((dialect) => {
+    text((dialect, chunks = written, at = 2 * index) => {
+      const column = isNative && dialect.fastLike && findColumn(chunks, at - 2 * index, written);
+      if (column) {
+        const name = new Sql([column]).prepare(dialect).text;
+        return dialect.fastLike!(name, ignoresCase === "unicode")[index];
+      }
       if (ignoresCase !== "unicode") return dialect.like(ignoresCase)[index];
       return UNICODE_MATCH[dialect.name === "sqlite" ? "sqlite" : "postgres"][index];
     });
   const [first, second] = [left, value(pattern, "text")].map((side) =>
     asOperand(side, BINDING.order)
   );
-  return dialectCondition([part(0), ...first!.chunks, part(1), ...second!.chunks, part(2)]);
+  const written: SqlChunk[] = [part(0), ...first!.chunks, part(1), ...second!.chunks, part(2)];
+  return dialectCondition(written);
+}
+
+/** Well within SQLite's limit of 50,000 bytes. */
+const MAX_PLAIN_PATTERN_LENGTH = 4_000;
+
+/** Whether SQLite's own matcher reads a pattern as ours does. It ends at NUL, and mixes up U+FFFD to U+FFFF. */
+function isPlainPattern(pattern: string | Sql): boolean {
+  return typeof pattern === "string" && pattern.length <= MAX_PLAIN_PATTERN_LENGTH &&
+    !/[\0\p{Cs}\ufffd-\uffff]|\\$/u.test(pattern);
+}
+
+/** Returns the column of a match as the statement names it, unless an expression has taken its place. */
+function findColumn(
+  chunks: readonly SqlChunk[],
+  start: number,
+  written: readonly SqlChunk[],
+): SqlChunk | undefined {
+  const column = chunks[start + 1];
+  const isIntact = written.length === 5 &&
+    [0, 2, 4].every((at) => chunks[start + at] === written[at]);
+  return isIntact && typeof column === "object" && column.type === "identifier"
+    ? column
+    : undefined;
 }
 
 /**

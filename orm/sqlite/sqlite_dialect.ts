@@ -196,6 +196,17 @@ export const sqliteDialect: Dialect = {
     return element && ["list_sort_key(", `, '${element}')`];
   },
   like: (insensitive) => insensitive ? ["", " LIKE ", " ESCAPE '\\'"] : ["text_like(", ", ", ")"],
+  fastLike(column, ignoresCase) {
+    // Only a value that is not text in ASCII costs a call of JavaScript. Texts sort between numbers
+    // and blobs, which is quicker to test than typeof().
+    const isAscii = ` BETWEEN '' AND x'' AND length(${column}) = octet_length(${column})`;
+    const rest = `THEN ${column} ELSE like_subject(${column}, ${Number(ignoresCase)}) END`;
+    if (!ignoresCase) return ["(CASE WHEN ", `${isAscii} ${rest} GLOB like_glob(`, "))"];
+
+    // The first condition fails under `PRAGMA case_sensitive_like`.
+    const start = "(CASE WHEN 'a' LIKE 'A' AND ";
+    return [start, `${isAscii} ${rest} LIKE unicode_lower(`, ") ESCAPE '\\')"];
+  },
 
   schemaText: viewText,
 

@@ -1,3 +1,4 @@
+import { globOf } from "./sqlite_portable.ts";
 import type { DatabaseSync } from "node:sqlite";
 import { isRecord } from "../../_internal/records.ts";
 import {
@@ -138,6 +139,13 @@ export function addFunctions(database: DatabaseSync): void {
     (x, pattern) =>
       x === null || pattern === null ? null : like(String(x), String(pattern)) ? 1 : 0,
   );
+  functions.function("like_glob", OPTIONS, (pattern) => globOf(String(pattern)));
+  functions.function("like_subject", OPTIONS, (x, ignoresCase) => {
+    if (x === null) return null;
+    // SQLite's matcher would end at NUL. Its patterns have neither character.
+    const text = String(x).replaceAll("\0", "\ufffd");
+    return ignoresCase ? lowerCase(text) : text;
+  });
   functions.function("json_includes", OPTIONS, (x, part) => {
     if (x === null || part === null) return null;
     try {

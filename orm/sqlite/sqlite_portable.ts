@@ -39,7 +39,7 @@ export function portableKey(argument: string): string {
 }
 
 /** A pattern of LIKE as one of GLOB, which heeds case, too. */
-function globOf(pattern: string): string {
+export function globOf(pattern: string): string {
   return pattern.replaceAll(
     /\\([\s\S])|[%_*?[\]]/g,
     (sign, plain: string | undefined) =>
