@@ -381,7 +381,7 @@ export class RpcServer implements AsyncDisposable {
     request: Request,
     info?: Pick<RequestConnection, "remoteAddr">,
   ): Promise<Response> => {
-    if (isCallRequest(request)) return this.#requests.respond(request, info?.remoteAddr);
+    if (isCallRequest(request)) return this.#requests.respond(request, info);
     return this.#fetchStreams.respond(request, (stream, origin) => {
       const served = this.#accept(outsideTrace(captureContext), stream, info?.remoteAddr, origin);
       this.#track(served);

@@ -61,7 +61,13 @@ interface CallerOptions extends Omit<CallOptions, "signal"> {
 }
 
 /** Sends a call that has passed the interceptors. */
-type Send = (name: MethodName, args: unknown[], options: CallOptions) => RpcCall<unknown>;
+type Send = (
+  name: MethodName,
+  args: unknown[],
+  options: CallOptions,
+  /** The signal that the program gave. With interceptors, `options` always have one. */
+  ownSignal: AbortSignal | undefined,
+) => RpcCall<unknown>;
 
 function isNotStarted(error: unknown): error is RpcError {
   return error instanceof RpcError && error.notStarted;
@@ -114,7 +120,7 @@ export class Caller {
 
     const interceptors = this.#options.interceptors;
     if (interceptors === undefined || interceptors.length === 0) {
-      return this.#send(name, args, options);
+      return this.#send(name, args, options, options.signal);
     }
 
     // An interceptor may wait before it calls `next()`, or call it again.
@@ -136,7 +142,8 @@ export class Caller {
       let mayHaveRun = 0;
       const last = (): Promise<unknown> => {
         const { metadata, timeoutMs = Infinity } = request;
-        const call = this.#send(name, seen ?? copied, { signal, metadata, timeoutMs });
+        const inner = { signal, metadata, timeoutMs };
+        const call = this.#send(name, seen ?? copied, inner, options.signal);
         mayHaveRun++;
         call.catch((error) => isNotStarted(error) && mayHaveRun--);
         return call;

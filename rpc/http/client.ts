@@ -21,9 +21,17 @@ import { encodeMessagePack } from "../message_pack.ts";
 import type { Remote } from "../remote.ts";
 import type { RpcCall } from "../rpc_call.ts";
 import { RpcError, type RpcErrorCode } from "../rpc_error.ts";
+import {
+  BATCH_PARAMETER,
+  BATCH_REPLY,
+  BATCH_VERSION,
+  MAX_BATCHED_CALL_BYTES,
+} from "./_batch_format.ts";
+import { Batcher, responseTooLarge, type SendBatch } from "./_batcher.ts";
 import { joinFiles, takeFiles } from "./_files.ts";
 import { takeCredentials } from "./credentials.ts";
 import {
+  type Answer,
   CALL,
   type CallHead,
   decode,
@@ -62,6 +70,14 @@ export interface HttpRpcClientOptions {
   codecs?: readonly RpcCodec[];
   /** The largest result that is accepted, in bytes. @default {16777216} */
   maxMessageBytes?: number;
+  /**
+   * Sends the calls of one tick in one request, up to 100, if their headers are equal. The server
+   * needs `acceptBatches()`. A call with a `signal`, a file or more than 16 KiB travels alone. The
+   * method of a call that is canceled hears of it when the other calls of its batch have ended.
+   *
+   * @default {false}
+   */
+  batch?: boolean;
   /** Sends a request. In a test, pass `app.fetch` or `server.post`. @default {the global fetch} */
   fetch?: (request: Request) => Response | Promise<Response>;
   /** Closes the client when it aborts. @default {none} */
@@ -77,11 +93,13 @@ const RULES = {
   retries: /* @__PURE__ */ integer(0),
   codecs: CODECS,
   maxMessageBytes: "positive",
+  batch: "boolean",
   fetch: "function",
   signal: "signal",
 } as const;
 
 const CALL_HEADERS = { [FIELD]: CALL, "content-type": "application/octet-stream" };
+const MAX_MESSAGE_BYTES = 16_777_216;
 const NO_TRACE = {};
 const BACKOFF = { baseMs: 20, maxMs: 1_000 };
 /** The codes for the statuses of proxies and middleware; any other is `unavailable`. */
@@ -101,39 +119,50 @@ interface Outgoing {
   readonly trace: Readonly<Record<string, string>>;
   /** When the time is over, by the monotonic clock. */
   readonly deadlineMs: number;
-  readonly signal: AbortSignal;
+  readonly ending: Ending;
 }
 
-/** Ends a call early. It is the call's only signal, since signals and listeners are costly. */
+/** Ends a call early. Signals and listeners are costly, so it has one signal, and only on demand. */
 class Ending {
-  readonly #controller = new AbortController();
-  readonly signal = this.#controller.signal;
+  /** Whether the server must hear of the end at once, which takes a request of its own. */
+  readonly isUrgent: boolean;
+  hasEnded = false;
+  /** Tells the call's batch. */
+  onEnd: (() => void) | undefined;
+  #controller: AbortController | undefined;
   #reject: ((reason: unknown) => void) | undefined;
 
+  constructor(isUrgent: boolean) {
+    this.isUrgent = isUrgent;
+  }
+
+  get signal(): AbortSignal {
+    return (this.#controller ??= new AbortController()).signal;
+  }
+
   readonly abort = (reason: unknown): void => {
-    this.#controller.abort(reason);
+    this.hasEnded = true;
+    (this.#controller ??= new AbortController()).abort(reason);
     this.#reject?.(this.signal.reason);
+    this.onEnd?.();
   };
+
+  throwIfEnded(): void {
+    if (this.hasEnded) throw this.signal.reason;
+  }
 
   /** Settles as the work does, unless the call ends first. */
   race(work: Promise<unknown>): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.#reject = reject;
       work.then(resolve, reject);
-      this.signal.throwIfAborted();
+      this.throwIfEnded();
     });
   }
 }
 
-/** A response of an `RpcServer`. */
-interface Answer {
-  readonly kind: string;
-  readonly status: number;
-  readonly body: Uint8Array;
-}
-
 /**
- * Calls the services of an `RpcServer` with one HTTP request for each call. It holds no connection,
+ * Calls the services of an `RpcServer` with one HTTP request for each call or batch. It holds no connection,
  * so it works behind any load balancer, with serverless functions and in browsers. Arguments may
  * hold a `File`, `Blob` or `FormData`. Streams and `RpcTarget`s need a connection, and fail with the code
  * `unsupported`.
@@ -167,6 +196,7 @@ export class HttpRpcClient implements AsyncDisposable {
   readonly #authorization: string | undefined;
   readonly #options: HttpRpcClientOptions;
   readonly #caller: Caller;
+  readonly #batcher: Batcher | undefined;
   /** Aborts each call that runs. */
   readonly #running = new Set<Ending>();
   /** The codecs that no server has turned down, the preferred one first. */
@@ -189,12 +219,13 @@ export class HttpRpcClient implements AsyncDisposable {
     this.#codecs = offeredCodecs(this.#options.codecs);
     if (this.#codecs.length === 0) throw new TypeError("Cannot make a client without a codec");
 
-    this.#caller = new Caller(this.#options, (name, args, given) => {
-      const ending = new Ending();
+    this.#caller = new Caller(this.#options, (name, args, given, ownSignal) => {
+      const ending = new Ending(ownSignal !== undefined);
       return cancellableCall(() => this.#run(name, args, given, ending), ending.abort);
     });
 
-    const { signal } = this.#options;
+    const { signal, batch, maxMessageBytes = MAX_MESSAGE_BYTES } = this.#options;
+    if (batch) this.#batcher = new Batcher(this.#postBatch, maxMessageBytes);
     this.#isClosed = signal?.aborted ?? false;
     signal?.addEventListener("abort", () => void this.close(), { once: true });
   }
@@ -262,13 +293,12 @@ export class HttpRpcClient implements AsyncDisposable {
 
     options.signal?.throwIfAborted();
 
-    const { signal } = ending;
     const { timeoutMs = Infinity } = options;
     const deadlineMs = systemClock.monotonic() + timeoutMs;
     const expire = () =>
       ending.abort(new RpcError("timeout", `${name.service}.${name.method} took too long`));
     if (!(timeoutMs > 0)) expire();
-    signal.throwIfAborted();
+    ending.throwIfEnded();
 
     const timer = timeoutMs === Infinity ? undefined : systemClock.after(timeoutMs, expire);
     const span = startCallSpan("groundwork", `${name.service}/${name.method}`);
@@ -281,7 +311,7 @@ export class HttpRpcClient implements AsyncDisposable {
     this.#running.add(ending);
     try {
       const sent = Promise.all(copyArguments(given, this.#codecs))
-        .then((args) => this.#send({ name, args, metadata, trace, deadlineMs, signal }));
+        .then((args) => this.#send({ name, args, metadata, trace, deadlineMs, ending }));
       // Neither an argument's promise nor the program's own `fetch` has to heed the signal.
       return await ending.race(sent);
     } catch (error) {
@@ -337,7 +367,7 @@ export class HttpRpcClient implements AsyncDisposable {
       const error = restoreError(content);
       const isBusy = status === 503 && error instanceof RpcError && error.notStarted;
       if (!isBusy || attempt >= retries) throw error;
-      await sleep(backoffMs(attempt++, BACKOFF), { signal: call.signal });
+      await sleep(backoffMs(attempt++, BACKOFF), { signal: call.ending.signal });
     }
   }
 
@@ -353,7 +383,7 @@ export class HttpRpcClient implements AsyncDisposable {
   }
 
   /** Returns the headers of a request. Those of the program win over the URL's and the trace's. */
-  async #headersOf({ trace }: Outgoing): Promise<HeadersInit> {
+  async #headersOf(trace: Outgoing["trace"]): Promise<HeadersInit> {
     const { headers: given } = this.#options;
     // The platform reads a record much faster than it makes and copies `Headers`.
     if (given === undefined && this.#authorization === undefined && trace === NO_TRACE) {
@@ -374,13 +404,45 @@ export class HttpRpcClient implements AsyncDisposable {
     return headers;
   }
 
-  /** Makes one request. It has no answer if the server closed the connection without reading it. */
+  /** Sends a call once. It has no answer if the server closed the connection without reading it. */
   async #post(call: Outgoing, body: BodyInit): Promise<Answer | undefined> {
-    const { name, signal } = call;
-    const { credentials, maxMessageBytes = 16_777_216 } = this.#options;
-    const headers = await this.#headersOf(call);
-    const url = getOrInsert(this.#urls, name, () => urlOfMethod(this.#url, name));
-    signal.throwIfAborted();
+    const isSmall = body instanceof Uint8Array && body.length <= MAX_BATCHED_CALL_BYTES;
+    const batcher = isSmall && !call.ending.isUrgent ? this.#batcher : undefined;
+    // In a batch, only the metadata of each call names its trace.
+    const headers = await this.#headersOf(batcher === undefined ? call.trace : NO_TRACE);
+    const { name, ending } = call;
+    ending.throwIfEnded();
+
+    const sendAlone = () => {
+      const url = getOrInsert(this.#urls, name, () => urlOfMethod(this.#url, name));
+      return this.#request(url, { headers, body, signal: ending.signal });
+    };
+    if (batcher === undefined) return await sendAlone();
+
+    const method = `${name.service}.${name.method}`;
+    return await batcher.add({ method, body: body as Uint8Array, ending, sendAlone }, headers);
+  }
+
+  readonly #postBatch: SendBatch = async (request, readFrames) => {
+    const url = new URL(this.#url);
+    url.searchParams.set(BATCH_PARAMETER, BATCH_VERSION);
+    const answer = await this.#request(url.href, request, readFrames);
+    if (answer?.kind !== Reply.CODECS) return answer;
+
+    throw new RpcError(
+      "unsupported",
+      `${this.#place} takes no batches: serve it with acceptBatches(), or remove the option batch`,
+      { notStarted: true },
+    );
+  };
+
+  /** Makes one request. */
+  async #request(
+    url: string,
+    { headers, body, signal }: { headers: HeadersInit; body: BodyInit; signal: AbortSignal },
+    readFrames?: Parameters<SendBatch>[1],
+  ): Promise<Answer | undefined> {
+    const { credentials, maxMessageBytes = MAX_MESSAGE_BYTES } = this.#options;
 
     // A redirect, as to a login page, would turn the call into a `GET`.
     const init: RequestInit = { method: "POST", redirect: "manual", headers, body, signal };
@@ -390,6 +452,8 @@ export class HttpRpcClient implements AsyncDisposable {
     try {
       const response = await (own === undefined ? fetch(url, init) : own(new Request(url, init)));
       if (isUnreadNotice(response)) return void await response.body?.cancel();
+      const hasFrames = readFrames && response.headers.get("content-type")?.startsWith(BATCH_REPLY);
+      if (hasFrames) return await readFrames(response.body!);
       return await answerOf(response, place, maxMessageBytes);
     } catch (cause) {
       const isDenied = (cause as Error | undefined)?.name === "NotCapable";
@@ -464,9 +528,7 @@ async function answerOf(response: Response, place: string, limitBytes: number): 
   if (kind !== undefined && body !== undefined) return { kind, status, body };
 
   response.body?.cancel().catch(() => {});
-  if (kind !== undefined) {
-    throw new RpcError("too_large", `The response is larger than ${limitBytes} bytes`);
-  }
+  if (kind !== undefined) throw responseTooLarge(limitBytes);
   if (response.ok) {
     const message = `${place} is not the route of an RpcServer's post()`;
     throw new RpcError("protocol", message, { status });

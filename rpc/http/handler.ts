@@ -8,7 +8,7 @@ import { ServiceHost } from "../core/service_host.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { RequestDeadlines } from "./_request_deadlines.ts";
 import { isCallRequest } from "./message.ts";
-import { ServedRequests } from "./served_requests.ts";
+import { type CallInfo, ServedRequests } from "./served_requests.ts";
 
 const NOT_A_CALL =
   "This route takes only the calls of an HttpRpcClient. Other clients need an RpcServer.\n";
@@ -83,10 +83,7 @@ export class RpcHandler implements AsyncDisposable {
 
   /** Answers a call at any path, and never rejects. A `remoteAddr` in the host's second argument reaches the call's context. */
   readonly fetch = (request: Request, info?: unknown): Promise<Response> => {
-    if (isCallRequest(request)) {
-      const { remoteAddr } = (info ?? {}) as { remoteAddr?: Deno.Addr };
-      return this.#requests.respond(request, remoteAddr);
-    }
+    if (isCallRequest(request)) return this.#requests.respond(request, info as CallInfo);
     const status = request.method === "POST" ? 400 : 405;
     return Promise.resolve(new Response(NOT_A_CALL, { status, headers: { allow: "POST" } }));
   };

@@ -50,6 +50,13 @@ export interface CallHead {
   files: FileEntry[];
 }
 
+/** A server's reply to one call. */
+export interface Answer {
+  readonly kind: string;
+  readonly status: number;
+  readonly body: Uint8Array;
+}
+
 /** Whether a request is a whole call, and not a part of a connection. */
 export function isCallRequest(request: Request): boolean {
   return request.method === "POST" && request.headers.get(FIELD) === CALL;

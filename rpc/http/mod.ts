@@ -20,6 +20,7 @@ export { logCalls, type RpcClientInterceptor, type RpcServerInterceptor } from "
 export { NotHereError } from "../not_here_error.ts";
 export type { Remote } from "../remote.ts";
 export { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "../rpc_error.ts";
+export { acceptBatches } from "./accept_batches.ts";
 export { HttpRpcClient, type HttpRpcClientOptions } from "./client.ts";
 export { RpcHandler } from "./handler.ts";
 

@@ -16,7 +16,7 @@ import { exposeCodecError } from "../calls/expose.ts";
 import { encodeWith } from "../codecs/value_writer.ts";
 import type { RpcCodec } from "../codec.ts";
 import { decodeMessagePack, encodeMessagePack, writeMessagePack } from "../message_pack.ts";
-import { RpcError } from "../rpc_error.ts";
+import { RpcError, type RpcErrorCode } from "../rpc_error.ts";
 import { RpcTarget } from "../rpc_target.ts";
 import { putFiles } from "./_files.ts";
 import {
@@ -43,6 +43,16 @@ const REFUSAL_STATUSES: ReadonlyMap<unknown, number> = new Map([
 /** A method that takes longer may look at its signal for the first time after its client has left. */
 const WATCH_CLIENT_AFTER_MS = 20;
 
+/** The parts of a request that hold its call. */
+export type CallSource = Pick<Request, "url" | "headers" | "signal" | "arrayBuffer">;
+
+/** What comes with a request. */
+export interface CallInfo {
+  readonly remoteAddr?: Deno.Addr | undefined;
+  /** The call to run, if the request is a batch. */
+  readonly "~call"?: CallSource;
+}
+
 function reply(kind: string, status: number, body: Uint8Array<ArrayBuffer> | null): Response {
   return new Response(body, { status, headers: { "content-type": kind } });
 }
@@ -52,23 +62,24 @@ function failure(error: ErrorData, started: boolean): Response {
   return reply(Reply.ERROR, status, encodeWith(writeMessagePack, error));
 }
 
-function refusal(error: RpcError): Response {
+/** The response for a call that has not started. */
+export function refusal(error: RpcError): Response {
   return failure(describeError(error), false);
+}
+
+function refuse(code: RpcErrorCode, message: string): Response {
+  return refusal(new RpcError(code, message, { notStarted: true }));
 }
 
 /** A call that follows its request's signal, but only once that matters: `Deno.serve` warns whoever reads it. */
 class RequestCall extends ServerCall {
-  #follow: (() => void) | undefined;
-
-  /** Says what to do when the signal is first asked for. */
-  onFirstSignal(follow: () => void): void {
-    this.#follow = follow;
-  }
+  /** Runs when the signal is first asked for. */
+  follow: (() => void) | undefined;
 
   override get signal(): AbortSignal {
     const signal = super.signal;
-    const follow = this.#follow;
-    this.#follow = undefined;
+    const follow = this.follow;
+    this.follow = undefined;
     if (!this.ended) follow?.();
     return signal;
   }
@@ -77,30 +88,29 @@ class RequestCall extends ServerCall {
 /** One request, from its first byte to its response. */
 class ServedRequest extends CallRunner {
   readonly #response = Promise.withResolvers<Response>();
+  /** Resolves with the response; it never rejects. */
+  readonly response: Promise<Response> = this.#response.promise;
   readonly #request: Request;
+  readonly #source: CallSource;
   #codec: RpcCodec | undefined;
   #watch: Timer | undefined;
   protected isClosed = false;
   protected lastReadMs = 0;
 
-  constructor(host: ServerHost, request: Request, remoteAddr: Deno.Addr | undefined) {
-    super(host, remoteAddr);
+  constructor(host: ServerHost, request: Request, info: CallInfo | undefined) {
+    super(host, info?.remoteAddr);
     this.#request = request;
-  }
-
-  /** Resolves with the response; it never rejects. */
-  get response(): Promise<Response> {
-    return this.#response.promise;
+    this.#source = info?.["~call"] ?? request;
   }
 
   /** Reads the call and starts it. */
   async run(): Promise<void> {
     try {
       const { messageBytes } = this.host.limits;
-      const body = await readWithin(this.#request, messageBytes);
+      const body = await readWithin(this.#source as Request, messageBytes);
       if (body === undefined) {
         const message = `The call is larger than the ${messageBytes} bytes that the server takes`;
-        throw new RpcError("too_large", message, { notStarted: true });
+        return this.#respond(refuse("too_large", message));
       }
       if (!this.isClosed) this.#begin(body);
     } catch (error) {
@@ -126,7 +136,7 @@ class ServedRequest extends CallRunner {
       return;
     }
 
-    const name = methodIn(this.#request.url);
+    const name = methodIn(this.#source.url);
     if (name === null) throw new TypeError(`its URL has lost the parameter "${METHOD_PARAMETER}"`);
     const known = methodNamed(this.host, name);
     if (known.bound === undefined) throw noSuchMethod(known);
@@ -140,7 +150,12 @@ class ServedRequest extends CallRunner {
     const call = new RequestCall(this, 0, known, this.#request);
     call.args = args.map((value, index) => omitted.has(index) ? undefined : value);
     if (head.metadata !== undefined) call.metadata = checkMetadata(head.metadata);
-    call.onFirstSignal(() => this.#followClient());
+    call.follow = () => {
+      const { signal } = this.#source;
+      const giveUp = () => this.end("canceled", "The client gave up");
+      if (signal.aborted) giveUp();
+      else signal.addEventListener("abort", giveUp, { once: true });
+    };
     this.lastReadMs = this.clock.monotonic();
     this.setDeadline(call, Number(head.timeoutMs) >= 0 ? Number(head.timeoutMs) : Infinity);
     this.register(call);
@@ -148,14 +163,7 @@ class ServedRequest extends CallRunner {
     if (this.isClosed) return;
 
     // `Deno.serve` notices that a client has left only once the signal has been read.
-    this.#watch = this.clock.after(WATCH_CLIENT_AFTER_MS, () => void this.#request.signal);
-  }
-
-  #followClient(): void {
-    const { signal } = this.#request;
-    const giveUp = () => this.end("canceled", "The client gave up");
-    if (signal.aborted) giveUp();
-    else signal.addEventListener("abort", giveUp, { once: true });
+    this.#watch = this.clock.after(WATCH_CLIENT_AFTER_MS, () => void this.#source.signal);
   }
 
   protected finish(call: ServerCall, value: unknown): void {
@@ -213,17 +221,13 @@ export class ServedRequests {
   }
 
   /** Runs the call of a request; it never rejects. */
-  async respond(request: Request, remoteAddr: Deno.Addr | undefined): Promise<Response> {
-    if (this.#isDraining) {
-      return refusal(new RpcError("unavailable", "The server is closing", { notStarted: true }));
-    }
+  async respond(request: Request, info: CallInfo | undefined): Promise<Response> {
+    if (this.#isDraining) return refuse("unavailable", "The server is closing");
     if (this.#open.size >= this.#host.limits.connections) {
-      return refusal(
-        new RpcError("overloaded", "Too many calls run at once", { notStarted: true }),
-      );
+      return refuse("overloaded", "Too many calls run at once");
     }
 
-    const served = new ServedRequest(this.#host, request, remoteAddr);
+    const served = new ServedRequest(this.#host, request, info);
     this.#open.add(served);
     void served.run();
     const response = await served.response;
