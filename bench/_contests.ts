@@ -1,13 +1,21 @@
-/** Compares asynchronous work by CPU time. The two sides take turns, as in `_turns.ts`. */
+/**
+ * Compares work by CPU time, cold and warm. The machine's speed varies more than that of the sides, so
+ * they take turns in short rounds. A program that prints ratios ends with their means and the worst rows.
+ */
 import { assertEquals } from "@std/assert";
 import process from "node:process";
 import { formatTable } from "../_internal/cli/table.ts";
 
-const ROUNDS = 9;
+/** The cold figure is the mean of a side's first calls, for this much CPU time. */
+export const COLD_MICROSECONDS = 30_000;
+const WARM_UP_MICROSECONDS = 200_000;
+const ROUND_MICROSECONDS = 20_000;
+/** Linux counts the time of other programs in ticks of 10 ms, so they need longer rounds. */
+const PROGRAM_ROUND_MICROSECONDS = 100_000;
+const ROUNDS = 5;
 const MIN_ROUNDS = 3;
-const MAX_CONTEST_MS = 1_500;
-const ROUND_MICROSECONDS = 40_000;
-const WARM_UP_MICROSECONDS = 300_000;
+const MAX_CONTEST_MS = 1_000;
+const WORST_ROWS = 5;
 
 export type Work = () => unknown;
 
@@ -37,21 +45,26 @@ async function microsecondsPerCall(side: Side, calls: number): Promise<number> {
   return (microseconds() - start) / calls;
 }
 
-/** Warms a function up, and returns how many calls of it fill a round. */
-async function callsPerRound(side: Side): Promise<number> {
-  for (let calls = 1;; calls *= 2) {
-    const each = await microsecondsPerCall(side, calls);
-    if (each * calls >= WARM_UP_MICROSECONDS / 2) return Math.ceil(ROUND_MICROSECONDS / each);
+/** Calls a side for about so much CPU time, at least once, and returns the mean of a call. */
+async function runFor(side: Side, microseconds: number): Promise<number> {
+  let spent = 0;
+  let made = 0;
+  for (let calls = 1; spent < microseconds;) {
+    spent += calls * await microsecondsPerCall(side, calls);
+    made += calls;
+    calls = Math.min(made, Math.ceil((microseconds - spent) / (spent / made)));
   }
+  return spent / made;
 }
 
 function median(values: number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1]!;
 }
 
-/** The microseconds that one call of a side takes, here and in the server. */
+/** The microseconds that one call of a side takes: here at first, here once warm, and in the server. */
 export interface Cost {
-  readonly own: number;
+  readonly cold: number;
+  readonly warm: number;
   readonly server: number;
 }
 
@@ -59,7 +72,10 @@ export interface Cost {
 export async function measure(sides: readonly Side[], serverSeconds = () => 0): Promise<Cost[]> {
   const results = [];
   for (const side of sides) {
-    results.push({ side, calls: await callsPerRound(side), own: [] as number[], server: 0 });
+    const round = side.microseconds ? PROGRAM_ROUND_MICROSECONDS : ROUND_MICROSECONDS;
+    const cold = await runFor(side, Math.max(COLD_MICROSECONDS, round));
+    const each = side.microseconds ? cold : await runFor(side, WARM_UP_MICROSECONDS);
+    results.push({ side, cold, calls: Math.ceil(round / each), warm: [] as number[], server: 0 });
   }
 
   const endMs = performance.now() + MAX_CONTEST_MS;
@@ -67,43 +83,84 @@ export async function measure(sides: readonly Side[], serverSeconds = () => 0): 
     if (round >= MIN_ROUNDS && performance.now() > endMs) break;
     for (const result of results) {
       const before = serverSeconds();
-      result.own.push(await microsecondsPerCall(result.side, result.calls));
+      result.warm.push(await microsecondsPerCall(result.side, result.calls));
       result.server += (serverSeconds() - before) * 1e6 / result.calls;
     }
   }
-  return results.map(({ own, server }) => ({ own: median(own), server: server / own.length }));
+  return results.map(({ cold, warm, server }) => ({
+    cold,
+    warm: median(warm),
+    server: server / warm.length,
+  }));
 }
 
-/** Describes the geometric mean of some ratios. */
-export function describeMean(ratios: readonly number[]): string {
-  const mean = Math.exp(ratios.reduce((sum, ratio) => sum + Math.log(ratio), 0) / ratios.length);
-  return `The geometric mean of ${ratios.length} ratios is ${mean.toFixed(2)}.`;
+/** The peer's time over ours for some work. Above 1, groundwork is faster. */
+export interface Ratios {
+  readonly title: string;
+  readonly cold: number;
+  readonly warm: number;
 }
 
-/**
- * Prints a row for each contest whose title has the program's argument. A ratio above 1 means that
- * groundwork is faster. With `serverSeconds`, it also prints the ratio of the server's CPU time.
- */
+/** Gives both geometric means, and the rows that are worst once warm. */
+export function summarizeRatios(rows: readonly Ratios[]): string {
+  const mean = (figure: "cold" | "warm") =>
+    Math.exp(rows.reduce((sum, row) => sum + Math.log(row[figure]), 0) / rows.length).toFixed(2);
+  const worst = rows.toSorted((a, b) => a.warm - b.warm).slice(0, WORST_ROWS)
+    .map(({ title, cold, warm }) => [title, cold.toFixed(2), warm.toFixed(2)]);
+  return `The geometric mean of ${rows.length} ratios is ${mean("cold")} cold and ` +
+    `${mean("warm")} warm.\n${formatTable([["The worst rows", "cold", "warm"], ...worst])}`;
+}
+
+/** Our costs beside a peer's. */
+export interface Outcome {
+  readonly title: string;
+  readonly peer: string;
+  readonly ours: Cost;
+  readonly theirs: Cost;
+}
+
+const printed: Ratios[] = [];
+addEventListener("unload", () => {
+  if (printed.length > 0) console.log(summarizeRatios(printed));
+});
+
+/** Prints a table, whose rows count in the program's summary. */
+export function printOutcomes(outcomes: readonly Outcome[]): void {
+  if (outcomes.length === 0) return;
+
+  const hasServer = outcomes.some(({ ours }) => ours.server > 0);
+  const head = ["", "cold, µs", "warm, µs", "peer", "cold ratio", "warm ratio"];
+  const rows = [hasServer ? [...head, "server ratio"] : head];
+  for (const { title, peer, ours, theirs } of outcomes) {
+    const cold = theirs.cold / ours.cold;
+    const warm = theirs.warm / ours.warm;
+    printed.push({ title, cold, warm });
+
+    const ratios = hasServer ? [cold, warm, theirs.server / ours.server] : [cold, warm];
+    const cells = [title, ours.cold, ours.warm, peer, ...ratios];
+    rows.push(cells.map((cell) => typeof cell === "number" ? cell.toFixed(2) : cell));
+  }
+  console.log(`${formatTable(rows)}\n`);
+}
+
+/** Whether a title has the word among the program's arguments, if there is one. */
+export function isSelected(title: string): boolean {
+  return title.includes(Deno.args.find((argument) => !argument.endsWith(".ts")) ?? "");
+}
+
+/** Prints a row for each selected contest. With `serverSeconds`, it also compares the server's CPU time. */
 export async function printContests(
   peer: string,
   contests: Contests,
   serverSeconds?: () => number,
 ): Promise<void> {
-  const rows = [["", "groundwork, µs", `${peer}, µs`, "ratio", serverSeconds ? "server" : ""]];
-  const ratios: number[] = [];
+  const outcomes: Outcome[] = [];
   for (const [title, works] of Object.entries(contests)) {
-    if (!title.includes(Deno.args[0] ?? "")) continue;
+    if (!isSelected(title)) continue;
     assertEquals(JSON.stringify(await works[0]()), JSON.stringify(await works[1]()), title);
 
-    const costs = await measure(works.map((work) => ({ work })), serverSeconds);
-    const [ours, theirs] = costs as [Cost, Cost];
-    ratios.push(theirs.own / ours.own);
-    rows.push([
-      title,
-      ...costs.map(({ own }) => own.toFixed(1)),
-      ratios.at(-1)!.toFixed(2),
-      serverSeconds ? (theirs.server / ours.server).toFixed(2) : "",
-    ]);
+    const [ours, theirs] = await measure(works.map((work) => ({ work })), serverSeconds);
+    outcomes.push({ title, peer, ours: ours!, theirs: theirs! });
   }
-  console.log(`${formatTable(rows)}\n${describeMean(ratios)}`);
+  printOutcomes(outcomes);
 }

@@ -1,13 +1,20 @@
 /**
- * Runs the rows of files for `deno bench` by CPU time, and prints each one's ratio to its fastest peer.
- * A row named "git" runs a program, whose time only Linux tells.
+ * Runs the rows of benchmarks by CPU time, and prints each one's ratio to its fastest peer, cold and
+ * warm. It ends with both geometric means and the five worst rows. It takes files for `deno bench`, and
+ * programs that call `printContests()`. A row named "git" runs a program, whose time only Linux tells.
  *
- *     deno task script bench/by_cpu.ts bench/cache/everyday_bench.ts [FILE…]
+ *     deno task script bench/by_cpu.ts bench/cache/everyday_bench.ts [FILE…] [WORD]
  */
 import { resolve, toFileUrl } from "@std/path";
-import { formatTable } from "../_internal/cli/table.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { describeMean, measure, type Side, type Work } from "./_contests.ts";
+import {
+  isSelected,
+  measure,
+  type Outcome,
+  printOutcomes,
+  type Side,
+  type Work,
+} from "./_contests.ts";
 
 const TICK_MICROSECONDS = 10_000;
 /** The place of `cutime` among the fields after the program's name; `cstime` follows it. */
@@ -28,22 +35,29 @@ Object.assign(Deno, {
     getOrInsert(groups, group, () => []).push({ name, work: fn, ...time });
   },
 });
-for (const file of Deno.args) await import(toFileUrl(resolve(file)).href);
 
-const rows = [["", "groundwork, µs", "fastest peer", "ratio"]];
-const ratios: number[] = [];
-for (const [group, sides] of groups) {
-  const costs = (await measure(sides)).map(({ own }, at) => ({ name: sides[at]!.name, own }));
+async function compare(group: string, sides: (Side & { name: string })[]): Promise<Outcome[]> {
   const isOurs = ({ name }: { name: string }) => name.startsWith("groundwork");
-  const [peer] = costs.filter((cost) => !isOurs(cost)).sort((a, b) => a.own - b.own);
-  if (peer === undefined) continue;
+  if (sides.every(isOurs)) return [];
 
-  for (const { name, own } of costs.filter(isOurs)) {
-    ratios.push(peer.own / own);
-    const title = group + name.slice("groundwork".length);
-    rows.push([title, own.toFixed(2), peer.name, ratios.at(-1)!.toFixed(2)]);
-  }
+  const costs = (await measure(sides)).map((cost, at) => ({ ...cost, name: sides[at]!.name }));
+  const peers = costs.filter((cost) => !isOurs(cost)).sort((a, b) => a.warm - b.warm);
+  // Another peer may be the fastest at first.
+  const theirs = { ...peers[0]!, cold: Math.min(...peers.map(({ cold }) => cold)) };
+  return costs.filter(isOurs).map((ours) => {
+    return { title: group + ours.name.slice("groundwork".length), peer: theirs.name, ours, theirs };
+  });
 }
-console.log(`${formatTable(rows)}\n${describeMean(ratios)}`);
+
+for (const file of Deno.args.filter((argument) => argument.endsWith(".ts"))) {
+  await import(toFileUrl(resolve(file)).href);
+
+  const outcomes: Outcome[] = [];
+  for (const [group, sides] of groups) {
+    if (isSelected(group ?? "")) outcomes.push(...await compare(group, sides));
+  }
+  groups.clear();
+  printOutcomes(outcomes);
+}
 // The files leave their servers running.
 Deno.exit(0);

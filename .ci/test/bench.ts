@@ -1,12 +1,14 @@
 /**
  * Runs the benchmarks and prints one table of ratios: how many times faster (above 1) or slower
- * (below 1) groundwork is than each peer in the same run.
+ * (below 1) groundwork is than each peer in the same run. A second, short run of each file
+ * gives the ratios of the first calls.
  *
  * `deno task bench` runs every `*_bench.ts` in `bench/`; `deno task bench kv` only those whose path
  * contains `kv`; `deno task bench load` the socket load tests under `bench/load/`, which need
  * their tools (wrk, redis-benchmark …) installed. `deno task bench --summary` runs one row for each module,
  * and then one for each server; `--summary modules` stops after the first table.
  */
+import { summarizeRatios } from "../../bench/_contests.ts";
 import { describeHeadline, type Headline, MODULES, type Row, SERVERS } from "./_headlines.ts";
 import { listFiles, ROOT } from "../_project.ts";
 import { findSuites } from "./_suites.ts";
@@ -92,15 +94,19 @@ function format(value: number): string {
   return value >= 100 ? value.toFixed(0) : value.toPrecision(3);
 }
 
-function print(rows: Row[]): void {
+/** A row, with the ratio of its first calls. */
+type TimedRow = Row & { coldRatio?: number | undefined };
+
+function print(rows: TimedRow[]): void {
   const table = [
-    ["benchmark", "peer", "groundwork", "peer's", "unit", "ratio"],
+    ["benchmark", "peer", "groundwork", "peer's", "unit", "cold ratio", "ratio"],
     ...rows.map((row) => [
       row.group,
       row.peer ?? "",
       format(row.ours),
       row.peerValue === undefined ? "" : format(row.peerValue),
       row.unit,
+      row.coldRatio?.toFixed(2) ?? "",
       row.ratio?.toFixed(2) ?? "",
     ]),
   ];
@@ -108,6 +114,23 @@ function print(rows: Row[]): void {
   for (const row of table) {
     console.log(row.map((cell, column) => cell.padEnd(widths[column]!)).join("  ").trimEnd());
   }
+
+  const ratios = [...Map.groupBy(rows.filter((row) => row.coldRatio), (row) => row.group)]
+    .map(([title, peers]) => ({
+      title,
+      cold: Math.min(...peers.map((row) => row.coldRatio!)),
+      warm: Math.min(...peers.map((row) => row.ratio!)),
+    }));
+  if (ratios.length > 0) console.log(`\nBeside the fastest peers:\n${summarizeRatios(ratios)}`);
+}
+
+/** Adds the ratios of a file's first calls to its times. */
+async function addColdRatios(file: string, rows: Row[]): Promise<TimedRow[]> {
+  const cold = readBenches(await run(["run", "-A", ...std, "bench/_cold.ts", file]));
+  return rows.map((row) => {
+    const first = cold.find(({ group, peer }) => group === row.group && peer === row.peer);
+    return { ...row, coldRatio: row.unit === "ns" ? first?.ratio : undefined };
+  });
 }
 
 /** Prints the headlines in Markdown; only those of some systems if they are named. */
@@ -154,14 +177,14 @@ if (files.length === 0) {
   Deno.exit(1);
 }
 if (!findSuites(files, Deno.args)) Deno.exit(1);
-const rows: Row[] = [];
+const rows: TimedRow[] = [];
 for (const file of files) {
   const output = await run(
     load
       ? ["run", "-A", ...std, file, ...std]
       : ["bench", "-A", "--no-check", "--json", ...std, file],
   );
-  rows.push(...(load ? readLoad(output) : readBenches(output)));
+  rows.push(...(load ? readLoad(output) : await addColdRatios(file, readBenches(output))));
 }
 print(rows);
 Deno.exit(failed ? 1 : 0);

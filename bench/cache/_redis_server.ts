@@ -1,7 +1,7 @@
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 
 /** Starts `redis-server` if it is installed, or else ours in a process of its own. */
-export async function startRedis(): Promise<{ port: number } & Disposable> {
+export async function startRedis(): Promise<{ port: number; pid: number } & Disposable> {
   const listener = Deno.listen({ port: 0, hostname: "127.0.0.1" });
   const { port } = listener.addr;
   listener.close();
@@ -29,5 +29,5 @@ export async function startRedis(): Promise<{ port: number } & Disposable> {
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
   }
-  return { port, [Symbol.dispose]: () => child.kill() };
+  return { port, pid: child.pid, [Symbol.dispose]: () => child.kill() };
 }

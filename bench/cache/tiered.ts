@@ -1,21 +1,20 @@
 /**
  * `TieredCache` beside BentoCache, each with a local tier, Redis and notices for other replicas. They
- * take turns, and 32 callers share each. The figures are CPU time, of this process and of Redis.
+ * take turns, with one caller and with 32 at once. The figures are CPU time, of this process and of Redis.
  */
 import "../_optional_variables.ts";
-import process from "node:process";
 import { BentoCache, bentostore } from "npm:bentocache@1.6.1";
 import { memoryDriver } from "npm:bentocache@1.6.1/drivers/memory";
 import { redisBusDriver, redisDriver } from "npm:bentocache@1.6.1/drivers/redis";
 import "npm:ioredis@5";
-import { formatTable } from "../../_internal/cli/table.ts";
 import { LruCache, TieredCache } from "../../cache/mod.ts";
 import { RedisChannelBackend, RedisClient } from "../../cache/redis_client/mod.ts";
+import { type Contests, printContests } from "../_contests.ts";
 import { startRedis } from "./_redis_server.ts";
 
-const CALLERS = 32;
-const ROUNDS = 5;
-const LOCAL_ENTRIES = 1_000;
+const LOCAL_ENTRIES = 200;
+/** Reading so many keys in turn always misses the local tier. */
+const SHARED_ENTRIES = 500;
 const TTL_MS = 600_000;
 
 interface Contestant {
@@ -53,49 +52,37 @@ const theirs: Contestant = {
   delete: (key) => bento.delete({ key }),
 };
 
-let fresh = 0;
-const WORKLOADS: [title: string, calls: number, work: Work][] = [
-  ["a read of a local copy", 40_000, (cache, call) => cache.read(`hot:${call % 500}`)],
-  ["a read from Redis", 5_000, (cache, call) => cache.read(`cold:${call}`)],
-  ["the same, with a tag", 5_000, (cache, call) => cache.read(`tagged:${call}`, [`t${call % 10}`])],
-  ["a load", 2_000, (cache) => cache.read(`new:${fresh++}`)],
-  ["a deletion", 2_000, (cache, call) => cache.delete(`gone:${call}`)],
-];
+const WORKLOADS: Record<string, Work> = {
+  "a read of a local copy": (cache, call) => cache.read(`hot:${call % 100}`),
+  "a read from Redis": (cache, call) => cache.read(`cold:${call % SHARED_ENTRIES}`),
+  "a read from Redis with a tag": (cache, call) =>
+    cache.read(`tagged:${call % SHARED_ENTRIES}`, [`t${call % 10}`]),
+  "a load": (cache, call) => cache.read(`new:${call}`),
+  "a deletion": async (cache, call) => void await cache.delete(`gone:${call}`),
+};
 
-async function cpuMicroseconds(): Promise<[own: number, redis: number]> {
-  const { user, system } = process.cpuUsage();
-  const info = String(await redis.command("INFO", "cpu"));
-  const seconds = [...info.matchAll(/^used_cpu_(?:sys|user):(?<seconds>[\d.]+)/gm)]
-    .reduce((sum, match) => sum + Number(match.groups!["seconds"]), 0);
-  return [user + system, seconds * 1e6];
-}
-
-async function perCall(cache: Contestant, calls: number, work: Work): Promise<number[]> {
-  const before = await cpuMicroseconds();
-  let next = 0;
-  await Promise.all(Array.from({ length: CALLERS }, async () => {
-    while (next < calls) await work(cache, next++);
-  }));
-  return (await cpuMicroseconds()).map((after, at) => (after - before[at]!) / calls);
-}
-
-const median = (values: number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1]!;
-
-const rows = [["µs", "groundwork", "BentoCache", "ratio", "Redis for ours", "for theirs", "ratio"]];
-for (const [title, calls, work] of WORKLOADS) {
-  const rounds: number[][][] = [];
-  for (let round = 0; round <= ROUNDS; round++) {
-    rounds.push([await perCall(ours, calls, work), await perCall(theirs, calls, work)]);
+const contests: Contests = {};
+for (const [title, work] of Object.entries(WORKLOADS)) {
+  for (const cache of title.includes("from Redis") ? [ours, theirs] : []) {
+    await Promise.all(Array.from({ length: SHARED_ENTRIES }, (_, call) => work(cache, call)));
   }
-
-  // The first round fills the caches.
-  const cells = [0, 1].flatMap((side) => {
-    const [our, their] = [0, 1].map((at) =>
-      median(rounds.slice(1).map((round) => round[at]![side]!))
-    );
-    return [our!.toFixed(2), their!.toFixed(2), (their! / our!).toFixed(2)];
+  const [ourSide, theirSide] = [ours, theirs].map((cache) => {
+    let next = 0;
+    return (callers: number) => async () => {
+      const values = await Promise.all(Array.from({ length: callers }, () => work(cache, next++)));
+      return values.filter((value) => value !== undefined).length;
+    };
   });
-  rows.push([title, ...cells]);
+  for (const callers of [1, 32]) {
+    contests[`tiered: ${title}, ${callers} at once`] = [ourSide!(callers), theirSide!(callers)];
+  }
 }
-console.log(formatTable(rows));
+
+/** Only Linux tells the CPU time of another program, here that of its main thread. */
+function redisSeconds(): number {
+  if (Deno.build.os !== "linux") return 0;
+  return parseInt(Deno.readTextFileSync(`/proc/${server.pid}/schedstat`)) / 1e9;
+}
+
+await printContests("BentoCache", contests, redisSeconds);
 await bento.disconnectAll();

@@ -64,4 +64,4 @@ const contests = [true, false].flatMap((hasTtl) =>
     };
   })
 );
-printRatios("lru-cache", contests);
+await printRatios("lru-cache", contests);

@@ -97,4 +97,4 @@ for (const [index, { name, encoding, valueOf, isCompacted }] of KINDS.entries())
     });
   }
 }
-printRatios("node:sqlite", contests);
+await printRatios("node:sqlite", contests);

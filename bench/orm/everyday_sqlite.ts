@@ -71,6 +71,20 @@ await printContests("Kysely", {
       kysely.selectFrom("users").select(["id", "name"]).where("id", ">", 900)
         .where("name", "like", "user 9%").orderBy("id", "desc").limit(10).offset(5).execute(),
   ],
+  "A search with ilike()": [
+    () => db.select({ id: posts.id }).from(posts).where(orm.ilike(posts.title, "%ER 77%")).find(),
+    () => kysely.selectFrom("posts").select("id").where("title", "like", "%ER 77%").execute(),
+  ],
+  "A search with like()": [
+    () => db.select({ id: posts.id }).from(posts).where(like(posts.title, "%er 77%")).find(),
+    () => kysely.selectFrom("posts").select("id").where("title", "like", "%er 77%").execute(),
+  ],
+  "A search with lower()": [
+    () => db.select({ id: users.id }).from(users).where(eq(orm.lower(users.name), "user 7")).find(),
+    () =>
+      kysely.selectFrom("users").select("id")
+        .where(({ fn }) => fn("lower", ["name"]), "=", "user 7").execute(),
+  ],
   "Rows by 20 keys": [
     () => db.select().from(users).where(inArray(users.id, KEYS)).find(),
     () => kysely.selectFrom("users").selectAll().where("id", "in", KEYS).execute(),

@@ -65,7 +65,7 @@ const CASES: Record<string, [schema: object, value: unknown]> = {
   "1,000 strings": [listOf(string), list(1_000, (id) => `tag-${id}`)],
 };
 
-printRatios(
+await printRatios(
   "fast-json-stringify",
   Object.entries(CASES).map(([title, [schema, value]]) => {
     const write = JsonSchema.strict(schema)["~writer"](jsonText);

@@ -1,4 +1,4 @@
-/** Valid values under each way to make a schema, beside Ajv with its formats. */
+/** Valid and invalid values under each way to make a schema, beside Ajv with its formats. */
 import "../_optional_variables.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { addRow, orders, peer } from "../_rows.ts";
@@ -61,6 +61,18 @@ for (const count of [1, 500]) {
       ajv: () => ajv(value) && value,
     });
   }
+}
+
+for (const count of [1, 20]) {
+  const source = { type: "array", items: ORDER };
+  const value = orders(count).map((order) => ({ ...order, id: -1, status: "lost", placed: 7 }));
+  const schema = new JsonSchema(source);
+  const ajv = new Ajv2020({ strict: false, validateFormats: false, allErrors: true })
+    .compile(source);
+  await addRow(`schema: issues, ${count}`, {
+    groundwork: () => schema.validate(value).length,
+    ajv: () => ajv(value) || ajv.errors.length,
+  });
 }
 
 interface Tree {

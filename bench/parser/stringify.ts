@@ -21,7 +21,7 @@ for (const [name, bytes] of jsonDocuments()) {
   values[name] = JSON.parse(new TextDecoder().decode(bytes));
 }
 
-printRatios(
+await printRatios(
   "JSON.stringify",
   Object.entries(values).map(([title, value]) => {
     assertEquals(stringify(value), JSON.stringify(value));

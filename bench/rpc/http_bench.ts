@@ -1,13 +1,13 @@
 /**
- * Calls with one HTTP request each, beside capnweb and tRPC. All servers are `Deno.serve()` in this
+ * Calls over HTTP, alone and in batches, beside capnweb and tRPC. All servers are `Deno.serve()` in this
  * process and all clients use `fetch()`, so a row is the cost of both ends.
  */
 import "../_optional_variables.ts";
-import { HttpRpcClient, RpcHandler } from "../../rpc/http/mod.ts";
+import { acceptBatches, HttpRpcClient, RpcHandler } from "../../rpc/http/mod.ts";
 import { addRow, orders, peer } from "../_rows.ts";
 
 const capnweb = await peer("capnweb@0.12.0");
-const { createTRPCClient, httpLink } = await peer("@trpc/client@11.25.2");
+const { createTRPCClient, httpBatchLink, httpLink } = await peer("@trpc/client@11.25.2");
 const { initTRPC } = await peer("@trpc/server@11.25.2");
 const { fetchRequestHandler } = await peer("@trpc/server@11.25.2/adapters/fetch");
 
@@ -58,3 +58,23 @@ for (const [title, method, input] of CALLS) {
     trpc: async () => await trpc[method].mutate(input),
   });
 }
+
+const batchUrl = urlOf(acceptBatches(new RpcHandler({ services: { Shop } })));
+const batching = new HttpRpcClient(batchUrl, { batch: true });
+const trpcBatching = createTRPCClient({ links: [httpBatchLink({ url: trpcUrl })] });
+const twenty = (call: () => unknown) => Promise.all(Array.from({ length: 20 }, call));
+const groundwork = () => twenty(() => batching.call("Shop.list", [1]));
+
+await addRow("RPC over HTTP: 20 concurrent calls, which the peers send singly", {
+  groundwork,
+  capnweb: () => twenty(() => capnweb.newHttpBatchRpcSession(capnwebUrl).list(1)),
+  trpc: () => twenty(() => trpc.list.mutate(1)),
+});
+await addRow("RPC over HTTP: 20 concurrent calls, which all send in a batch", {
+  groundwork,
+  capnweb(): Promise<unknown> {
+    const session = capnweb.newHttpBatchRpcSession(capnwebUrl);
+    return twenty(() => session.list(1));
+  },
+  trpc: () => twenty(() => trpcBatching.list.mutate(1)),
+});
