@@ -5,6 +5,7 @@
 import { assertEquals } from "@std/assert";
 import process from "node:process";
 import { formatTable } from "../_internal/cli/table.ts";
+import { type Ratios, summarizeRatios } from "./ratios.ts";
 
 /** The cold figure is the mean of a side's first calls, for this much CPU time. */
 export const COLD_MICROSECONDS = 30_000;
@@ -15,7 +16,6 @@ const PROGRAM_ROUND_MICROSECONDS = 100_000;
 const ROUNDS = 5;
 const MIN_ROUNDS = 3;
 const MAX_CONTEST_MS = 1_000;
-const WORST_ROWS = 5;
 
 export type Work = () => unknown;
 
@@ -92,23 +92,6 @@ export async function measure(sides: readonly Side[], serverSeconds = () => 0): 
     warm: median(warm),
     server: server / warm.length,
   }));
-}
-
-/** The peer's time over ours for some work. Above 1, groundwork is faster. */
-export interface Ratios {
-  readonly title: string;
-  readonly cold: number;
-  readonly warm: number;
-}
-
-/** Gives both geometric means, and the rows that are worst once warm. */
-export function summarizeRatios(rows: readonly Ratios[]): string {
-  const mean = (figure: "cold" | "warm") =>
-    Math.exp(rows.reduce((sum, row) => sum + Math.log(row[figure]), 0) / rows.length).toFixed(2);
-  const worst = rows.toSorted((a, b) => a.warm - b.warm).slice(0, WORST_ROWS)
-    .map(({ title, cold, warm }) => [title, cold.toFixed(2), warm.toFixed(2)]);
-  return `The geometric mean of ${rows.length} ratios is ${mean("cold")} cold and ` +
-    `${mean("warm")} warm.\n${formatTable([["The worst rows", "cold", "warm"], ...worst])}`;
 }
 
 /** Our costs beside a peer's. */

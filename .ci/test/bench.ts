@@ -8,7 +8,7 @@
  * their tools (wrk, redis-benchmark …) installed. `deno task bench --summary` runs one row for each module,
  * and then one for each server; `--summary modules` stops after the first table.
  */
-import { summarizeRatios } from "../../bench/_contests.ts";
+import { summarizeRatios } from "../../bench/ratios.ts";
 import { describeHeadline, type Headline, MODULES, type Row, SERVERS } from "./_headlines.ts";
 import { listFiles, ROOT } from "../_project.ts";
 import { findSuites } from "./_suites.ts";

@@ -2,9 +2,9 @@
 import { messageOf } from "../../_internal/message_of.ts";
 import type { SendCommand } from "../redis_slots/moving_slots.ts";
 
-/** The replies of a server, proxy or mock that lacks scripts, or whose ACL forbids them or the lease's key. Clients share no error class. */
+/** The replies of a server, proxy or mock that lacks scripts or a hash, or whose ACL forbids them or the lease's key. Clients share no error class. */
 const REFUSAL =
-  /\b(ERR|NOPERM|CROSSSLOT)\b|unknown command|unsupported|not (supported|implemented)/i;
+  /\b(ERR|NOPERM|NOSCRIPT|CROSSSLOT)\b|unknown command|unsupported|not (supported|implemented)/i;
 
 /** Temporary failures, which Redis 6 reports as `ERR` if they occur in a script. */
 const OUTAGE = /\b(OOM|READONLY|MISCONF|NOREPLICAS)\b|max number of clients/;
@@ -34,10 +34,9 @@ export function createScriptRunner(send: SendCommand): RunScript {
       try {
         return await send("EVALSHA", script.sha1, ...args);
       } catch (error) {
-        if (!/NOSCRIPT|no matching script/i.test(messageOf(error))) {
-          if (!isRefusal(error)) throw error;
-          takesHashes = false;
-        }
+        if (!isRefusal(error)) throw error;
+        // A lost script is loaded again. With a client whose errors lack codes, texts are sent from now on.
+        if ((error as { code?: unknown }).code !== "NOSCRIPT") takesHashes = false;
       }
     }
 

@@ -15,14 +15,20 @@ Deno.test("Each script has the hash of its text", () => {
 Deno.test("A script's text is sent at first, and where its hash does not work", async () => {
   const cases = [
     { reply: undefined, expected: "EVAL EVALSHA EVALSHA" },
-    { reply: "NOSCRIPT No matching script", expected: "EVAL EVALSHA EVAL EVALSHA EVAL" },
+    {
+      reply: "NOSCRIPT No matching script",
+      code: "NOSCRIPT",
+      expected: "EVAL EVALSHA EVAL EVALSHA EVAL",
+    },
+    { reply: "NOSCRIPT No matching script", expected: "EVAL EVALSHA EVAL EVAL" },
     { reply: "NOPERM this user has no permissions", expected: "EVAL EVALSHA EVAL EVAL" },
   ];
-  for (const { reply, expected } of cases) {
+  for (const { reply, code, expected } of cases) {
+    const error = Object.assign(new Error(reply), { code });
     const sent = [];
     const run = createScriptRunner((name) => {
       sent.push(name);
-      return reply && name === "EVALSHA" ? Promise.reject(new Error(reply)) : Promise.resolve(1);
+      return reply && name === "EVALSHA" ? Promise.reject(error) : Promise.resolve(1);
     });
     for (let call = 0; call < 3; call++) assertEquals(await run(TAKE), 1);
     assertEquals(sent.join(" "), expected);

@@ -6,9 +6,8 @@ import type { SchemaDocuments } from "./_schema_documents.ts";
 import { ENCODINGS } from "./_schema_encodings.ts";
 import { hasFormat } from "./_schema_formats.ts";
 import { KEYWORDS_BY_TYPE } from "./_schema_keywords.ts";
-import { type Assertion, MESSAGES, sizeOf } from "./_schema_messages.ts";
-import { type Finding, notAmong } from "./_schema_problems.ts";
-import { isObject, isOpaque, show, ValueIds } from "./_schema_values.ts";
+import { describeLiterals, type Finding, notAmong } from "./_schema_problems.ts";
+import { isObject, isOpaque, namesOf, show, ValueIds } from "./_schema_values.ts";
 
 /** The choices that the specification leaves to a validator. */
 export interface Strictness {
@@ -18,6 +17,66 @@ export interface Strictness {
   /** Whether an instance of any class has the type `object`, although nothing in it is checked. */
   readonly admitsOpaque?: boolean;
 }
+
+/** Takes a keyword's value in the schema, and returns the message for a value that breaks it. */
+type Wording = (wanted: unknown) => (value: unknown) => string;
+
+const TYPES: Readonly<Record<string, string>> = {
+  array: "an array",
+  boolean: "true or false",
+  integer: "an integer",
+  null: "null",
+  number: "a number",
+  object: "an object",
+  string: "a string",
+};
+
+function quoting(start: string): (value: unknown) => string {
+  return (value) => start + show(value);
+}
+
+function bound(words: string): Wording {
+  return (limit) => quoting(`must be ${words} ${limit}, not `);
+}
+
+function size(words: string, unit: string): Wording {
+  return (limit) => {
+    const start = `must have ${words} ${limit} ${unit}, and has `;
+    return (value) => start + sizeOf(value);
+  };
+}
+
+/** The number of a string's characters, an array's items or an object's members. */
+function sizeOf(value: unknown): number {
+  if (typeof value === "string") return [...value].length;
+  return Array.isArray(value) ? value.length : namesOf(value as Keywords).length;
+}
+
+/** By keyword, in the order in which issues are listed. Generated code uses them too. */
+export const MESSAGES = {
+  type: (types) =>
+    quoting(`must be ${[types].flat().map((type) => TYPES[type as string]).join(" or ")}, not `),
+  enum: (list) => quoting(describeLiterals([list as unknown[]])),
+  const: (wanted) => quoting(`must be ${show(wanted)}, not `),
+  maximum: bound("at most"),
+  minimum: bound("at least"),
+  exclusiveMaximum: bound("below"),
+  exclusiveMinimum: bound("above"),
+  multipleOf: (factor) => quoting(`must be a multiple of ${factor}, unlike `),
+  maxLength: size("at most", "characters"),
+  minLength: size("at least", "characters"),
+  pattern: (pattern) => quoting(`must match /${pattern}/, unlike `),
+  maxItems: size("at most", "items"),
+  minItems: size("at least", "items"),
+  uniqueItems: () => () => "must have no item twice",
+  maxProperties: size("at most", "members"),
+  minProperties: size("at least", "members"),
+  format: (format) => quoting(`must be a valid ${format}, not `),
+  contentEncoding: (encoding) => quoting(`must be in ${encoding}, not `),
+} as const satisfies Record<string, Wording>;
+
+/** A keyword of {@linkcode MESSAGES}. */
+type Assertion = keyof typeof MESSAGES;
 
 const BOUNDS: readonly { keyword: Assertion; holds: (order: number) => boolean }[] = [
   { keyword: "maximum", holds: (order) => order <= 0 },

@@ -46,7 +46,7 @@ const WATCH_CLIENT_AFTER_MS = 20;
 /** The parts of a request that hold its call. */
 export type CallSource = Pick<Request, "url" | "headers" | "signal" | "arrayBuffer">;
 
-/** What comes with a request. */
+/** The details that come with a request. */
 export interface CallInfo {
   readonly remoteAddr?: Deno.Addr | undefined;
   /** The call to run, if the request is a batch. */

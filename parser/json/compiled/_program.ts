@@ -1,5 +1,5 @@
 /**
- * What the generated validator, checker and writer of a schema share. Each subschema becomes a function
+ * What the generated validator, lister, checker and writer of a schema share. Each subschema becomes a function
  * of `value` and `depth`. Those of the checker and the writer handle only what is valid, and return
  * `undefined` for the rest, which the evaluation then decides.
  *
@@ -9,9 +9,9 @@ import type { Keywords } from "../../../_internal/declared_properties.ts";
 import { tryCompileFunction } from "../../../_internal/generated_code.ts";
 import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import type { Strictness } from "../_schema_assertions.ts";
-import type { SchemaDocuments } from "../_schema_documents.ts";
+import { JsonSchemaError, type SchemaDocuments } from "../_schema_documents.ts";
+import { Evaluation, MAX_DEPTH } from "../_schema_evaluation.ts";
 import { isCheck, type Schema, subschemasOf } from "../_schema_keywords.ts";
-import { MAX_COMPILED_DEPTH, Run } from "./_run.ts";
 
 /** A generated function. */
 export type Compiled<Result> = (value: unknown) => Result | undefined;
@@ -22,6 +22,17 @@ export type Form =
   | { readonly kind: "plain"; readonly keywords: Keywords }
   | { readonly kind: "reference"; readonly target: Schema }
   | { readonly kind: "union"; readonly keywords: Keywords; readonly branches: readonly Schema[] };
+
+/** Well below the evaluation's limit, which thus still decides about deep values. */
+export const MAX_COMPILED_DEPTH = 200;
+
+/** A verdict is kept if it took more references than this. Keeping each would triple the time. */
+const MAX_REPEATED_REFERENCES = 8;
+
+/** Made once, since a stack trace costs more than most validations. */
+const GIVEN_UP = new JsonSchemaError("too-deep", "The evaluation must decide");
+
+type Test = (value: unknown, depth: number) => boolean;
 
 /** A name is found by comparing it with each. */
 const MAX_PROPERTIES = 200;
@@ -86,6 +97,68 @@ function isPlainKeyword(keyword: string): boolean {
 
 function checksOf(keywords: Keywords): string[] {
   return Object.keys(keywords).filter(isCheck);
+}
+
+/**
+ * The state of one call of generated code: its verdicts, and the evaluation that it can ask. It forgets
+ * both at the end, since a value may change between calls.
+ */
+export class Run {
+  readonly #documents: SchemaDocuments;
+  readonly #strictness: Strictness;
+  #evaluation: Evaluation | undefined;
+  #verdicts: Map<Test, Map<unknown, boolean>> | undefined;
+  /** The references that were followed. One whose verdict is kept counts once, with all inside it. */
+  references = 0;
+
+  constructor(documents: SchemaDocuments, strictness: Strictness) {
+    this.#documents = documents;
+    this.#strictness = strictness;
+  }
+
+  /** Judges the parts that the code has no test for. */
+  get evaluation(): Evaluation {
+    const maxDepth = MAX_DEPTH - MAX_COMPILED_DEPTH;
+    return this.#evaluation ??= new Evaluation(this.#documents, { ...this.#strictness, maxDepth });
+  }
+
+  /** Returns the verdict that {@linkcode Run.note} has kept. */
+  recall(test: Test, value: unknown): boolean | undefined {
+    return this.#verdicts?.get(test)?.get(value);
+  }
+
+  /**
+   * Keeps a verdict that was dear, since many ways can lead to the same schema and value. So the work
+   * stays linear in the size of the value.
+   *
+   * @param start The count of references before the test.
+   */
+  note(test: Test, value: unknown, verdict: boolean, start: number): boolean {
+    if (this.references - start > MAX_REPEATED_REFERENCES) this.#keep(test, value, verdict, start);
+    return verdict;
+  }
+
+  #keep(test: Test, value: unknown, verdict: boolean, start: number): void {
+    getOrInsert(this.#verdicts ??= new Map(), test, () => new Map()).set(value, verdict);
+    this.references = start + 1;
+  }
+
+  /** Leaves the whole value to the evaluation. */
+  giveUp(): never {
+    throw GIVEN_UP;
+  }
+
+  /** Returns `undefined` in place of a schema's error, which the evaluation then reports. */
+  recover(error: unknown): undefined {
+    if (!(error instanceof JsonSchemaError)) throw error;
+    return undefined;
+  }
+
+  end(): void {
+    this.#evaluation = undefined;
+    this.#verdicts = undefined;
+    this.references = 0;
+  }
 }
 
 /** The source of some functions, and the values that they refer to. */

@@ -4,13 +4,19 @@
  */
 import type { Keywords } from "../../../_internal/declared_properties.ts";
 import { pointerOf } from "../_pointer_text.ts";
-import { missingMember, type Strictness } from "../_schema_assertions.ts";
+import { MESSAGES, missingMember, type Strictness } from "../_schema_assertions.ts";
 import type { SchemaDocuments } from "../_schema_documents.ts";
 import { isCheck, type Schema } from "../_schema_keywords.ts";
-import { MESSAGES } from "../_schema_messages.ts";
 import { FORBIDDEN, issuesOf, MAX_ISSUES, type SchemaIssue } from "../_schema_problems.ts";
-import { type Compiled, literal, Program, propertiesOf, requiredOf } from "./_program.ts";
-import { MAX_COMPILED_DEPTH, type Run } from "./_run.ts";
+import {
+  type Compiled,
+  literal,
+  MAX_COMPILED_DEPTH,
+  Program,
+  propertiesOf,
+  requiredOf,
+  type Run,
+} from "./_program.ts";
 import { has, Validator } from "./validator.ts";
 
 const STRUCTURE = ["items", "properties", "additionalProperties", "required"];

@@ -16,11 +16,11 @@ import {
   type Compiled,
   hasPlainLimits,
   literal,
+  MAX_COMPILED_DEPTH,
   Program,
   propertiesOf,
   requiredOf,
 } from "./_program.ts";
-import { MAX_COMPILED_DEPTH } from "./_run.ts";
 import { isAmong, isScalar, literalsOf, numberConditions, stringConditions } from "./_scalars.ts";
 
 const LIMIT_DEPTH = `if (depth > ${MAX_COMPILED_DEPTH}) run.giveUp();`;
