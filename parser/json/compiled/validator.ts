@@ -16,11 +16,11 @@ import {
   type Compiled,
   hasPlainLimits,
   literal,
+  MAX_COMPILED_DEPTH,
   Program,
   propertiesOf,
   requiredOf,
 } from "./_program.ts";
-import { MAX_COMPILED_DEPTH } from "./_run.ts";
 import { isAmong, isScalar, literalsOf, numberConditions, stringConditions } from "./_scalars.ts";
 
 const LIMIT_DEPTH = `if (depth > ${MAX_COMPILED_DEPTH}) run.giveUp();`;
@@ -60,7 +60,8 @@ function memberOf(name: string): string {
     ? value[${key}] : void 0)`;
 }
 
-function has(name: string): string {
+/** The condition that `value` has a member. It needs the variable `isPlain`. */
+export function has(name: string): string {
   return `${memberOf(name)} !== void 0`;
 }
 
