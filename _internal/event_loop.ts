@@ -68,6 +68,11 @@ export function turnIfDue(units = 1): Promise<void> | undefined {
   return systemClock.monotonic() - turnedAt < TURN_MS ? undefined : turn();
 }
 
+/** Counts bytes that synchronous code has handled towards the next {@linkcode turnIfDue}. */
+export function countBytes(count: number): void {
+  work += count >>> 12;
+}
+
 /** Like {@linkcode turnIfDue}, for a loop of reads. On Deno, those of a full socket settle at once. */
 export function turnAfterRead(count: number): Promise<void> | undefined {
   return isDeno() ? turnIfDue(count / BYTES_PER_UNIT) : undefined;

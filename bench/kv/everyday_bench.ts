@@ -1,5 +1,6 @@
-/** The everyday calls of the guide on `kv` beside classic-level, with small and large values. */
+/** The everyday calls of the guide on `kv` beside classic-level, and a queue beside SQLite. */
 import "../_optional_variables.ts";
+import { DatabaseSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { Database } from "../../kv/mod.ts";
@@ -77,4 +78,38 @@ for (const values of ["json", "structured"] as const) {
       Object.fromEntries(await Promise.all(sides)),
     );
   }
+}
+
+// Neither side syncs a write. The deleted keys pile up for as long as the row runs.
+for (const backlog of [0, 1_000]) {
+  const [job] = orders(1);
+  const db = await Database.open(Deno.makeTempDirSync({ dir: root }));
+  const queue = db.namespace("jobs", { keyEncoding: "number", valueEncoding: "json" });
+
+  const sqlite = new DatabaseSync(`${Deno.makeTempDirSync({ dir: root })}/jobs.db`);
+  sqlite.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF");
+  sqlite.exec("CREATE TABLE jobs (id INTEGER PRIMARY KEY, job TEXT)");
+  const insert = sqlite.prepare("INSERT INTO jobs (job) VALUES (?)");
+  const first = sqlite.prepare("SELECT id, job FROM jobs ORDER BY id LIMIT 1");
+  const remove = sqlite.prepare("DELETE FROM jobs WHERE id = ?");
+
+  let next = 0;
+  while (next < backlog) {
+    await queue.put(next++, job);
+    insert.run(JSON.stringify(job));
+  }
+  await addRow(`kv: a queue with ${backlog} waiting jobs`, {
+    async groundwork(): Promise<unknown> {
+      await queue.put(next++, job);
+      const [key, value] = [...queue.iterator({ limit: 1 })][0]!;
+      await queue.delete(key);
+      return value;
+    },
+    SQLite(): unknown {
+      insert.run(JSON.stringify(job));
+      const row = first.get() as { id: number; job: string };
+      remove.run(row.id);
+      return JSON.parse(row.job);
+    },
+  });
 }

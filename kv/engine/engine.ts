@@ -2,7 +2,7 @@
  * The state of an open database and its writes. Files, look-ups, commits, compaction, recovery and
  * maintenance are in files of their own, which say what they need of it.
  */
-import { turnIfDue } from "../../_internal/event_loop.ts";
+import { countBytes, turnIfDue } from "../../_internal/event_loop.ts";
 import { invariant } from "../../_internal/invariant.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, deadline } from "../../_internal/time.ts";
@@ -18,6 +18,7 @@ import { bloomHash } from "../tables/bloom.ts";
 import { copyRange, EMPTY, writeFixed32, writeFixed64, writeVarint } from "../_bytes.ts";
 import { Compactor } from "../compaction/compactor.ts";
 import type { Cursor } from "../reads/cursor.ts";
+import { EmptyRanges } from "../reads/empty_ranges.ts";
 import { DatabaseFiles } from "./files.ts";
 import { Flush } from "../compaction/flush.ts";
 import { areWorkersUseful, FLUSH_THREAD } from "../compaction/flush_thread.ts";
@@ -145,6 +146,7 @@ export class Engine {
   readonly replayedLogs: { readonly number: number; readonly file: StorageFile; end: number }[] =
     [];
   readonly rowCache: RowCache;
+  readonly emptyRanges: EmptyRanges = new EmptyRanges(this);
   memtable: Memtable = new Memtable();
   version: Version = new Version(Array.from({ length: LEVELS }, () => []));
   sequence = 0;
@@ -293,6 +295,7 @@ export class Engine {
     const found = this.#lookUp.find(key, sequence, this.ttl ? this.#timeOf(options) : undefined);
     if (found === undefined) return undefined;
     const { bytes, start, length } = found;
+    countBytes(length);
     const { rowCache } = this;
     return bytes === rowCache.ring && (start & 3) === 0 && slab.isPooled
       ? slab.copyWords(rowCache.words, start, length)
@@ -353,6 +356,7 @@ export class Engine {
       reverse: options.reverse === true,
       time: this.#timeOf(options),
       slab: this.#slab,
+      emptyRanges: this.emptyRanges,
       path: this.files.path,
       onClose: (scan) => {
         this.scans.delete(scan);
@@ -688,6 +692,7 @@ export class Engine {
       return;
     }
     this.memtable.undo(this.#settledSequence);
+    this.emptyRanges.clear();
     // Cutting back has synced the log. A lower mark would read as the start of an undone range.
     this.durable = this.sequence;
     this.marked = -1;
@@ -788,6 +793,7 @@ export class Engine {
         copyRange(value, 0, valueLength, target, at);
         at += valueLength;
         memtable.add(key, 0, keyLength, sequence, value, 0, valueLength, hash);
+        this.emptyRanges.exclude(key);
       } else {
         target[at] = 0;
         at = writeVarint(target, at + 1, keyLength);

@@ -137,6 +137,7 @@ function install(engine: Engine, tables: Table[], sequence: number): void {
     }
     engine.durable = engine.marked = sequence;
     engine.rowCache.clear();
+    engine.emptyRanges.clear();
     const batch = { sequence, operations: [], ingested: { first, last } };
     engine.recorder?.([], sequence, batch.ingested);
     engine.notify(batch);

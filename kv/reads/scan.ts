@@ -1,7 +1,9 @@
 /** The source of an iterator: the visible versions of a merge, copied out. */
+import { countBytes } from "../../_internal/event_loop.ts";
 import { checkBytes } from "../_arguments.ts";
 import { compareBytes, compareRanges, copyRange, EMPTY } from "../_bytes.ts";
 import { type Cursor, Merge } from "./cursor.ts";
+import type { EmptyRanges } from "./empty_ranges.ts";
 import { envelopeBytes, expiryOf } from "../engine/envelope.ts";
 import { after } from "./range.ts";
 import { CorruptionError, DatabaseClosedError } from "../errors.ts";
@@ -9,6 +11,18 @@ import type { IteratorSource } from "../iterator.ts";
 
 const SLAB_BYTES = 16384;
 const LARGE = 2048;
+/** A scan looks for an empty range after this many deleted keys in a row, which cost about a seek. */
+const KEYS_PER_PROBE = 4;
+/** The fewest deleted keys in a row that are worth a new empty range. */
+const MIN_GAP_KEYS = 32;
+
+/** The deleted or expired keys between two visible ones, from `from` to before `to`. */
+interface Gap {
+  from: Uint8Array;
+  to: Uint8Array;
+  /** Whether a part of it was a known empty range. */
+  hasJumped: boolean;
+}
 
 /**
  * Memory that results are copied to. A view of a slab costs 0.1 µs where an array of its own costs
@@ -66,6 +80,7 @@ export interface ScanSpec {
   /** Where values have envelopes, the time at which they are judged. */
   readonly time: number | undefined;
   readonly slab: Slab;
+  readonly emptyRanges: EmptyRanges;
   /** For errors. */
   readonly path: string;
   /** Called once, at the end. */
@@ -92,6 +107,9 @@ export class Scan {
   value: Uint8Array = EMPTY;
   valueStart = 0;
   valueLength = 0;
+  /** The deleted or expired keys that the current move has visited. */
+  deletedKeys = 0;
+  gap: Gap | undefined;
 
   constructor(spec: ScanSpec) {
     this.spec = spec;
@@ -186,28 +204,62 @@ export class Scan {
       if (this.closed) throw new DatabaseClosedError("database");
       this.start();
     }
-    return this.reverse ? this.retreat() : this.forward();
+    this.deletedKeys = 0;
+    this.gap = undefined;
+    const isFound = this.reverse ? this.retreat() : this.forward();
+    if (this.gap !== undefined) this.rememberGap(this.gap);
+    if (isFound && this.valueLength > LARGE) countBytes(this.valueLength);
+    return isFound;
+  }
+
+  /** Notes that the current key is deleted or expired. Returns whether the merge has jumped on. */
+  skipDeleted(): boolean {
+    if (++this.deletedKeys % KEYS_PER_PROBE !== 0) return false;
+
+    const key = this.key.slice(0, this.keyLength);
+    const known = this.spec.emptyRanges.find(key, this);
+    const { from, to } = known ?? { from: key, to: after(key) };
+    const gap = this.gap ??= { from, to, hasJumped: false };
+    if (compareBytes(from, gap.from) < 0) gap.from = from;
+    if (compareBytes(to, gap.to) > 0) gap.to = to;
+    if (known === undefined) return false;
+
+    gap.hasJumped = true;
+    if (this.reverse) this.merge.seekBefore(from);
+    else this.merge.seek(to, Infinity);
+    return true;
+  }
+
+  rememberGap({ from, to, hasJumped }: Gap): void {
+    // A known range grows as soon as a second probe was needed.
+    if (this.deletedKeys < (hasJumped ? 2 * KEYS_PER_PROBE : MIN_GAP_KEYS)) return;
+    this.spec.emptyRanges.add({ from, to, sequence: this.sequence, time: this.time });
   }
 
   forward(): boolean {
     const { merge, sequence, to } = this;
-    for (let top; (top = merge.top) !== undefined; merge.step()) {
-      if (top.sequence > sequence) continue;
+    for (let top; (top = merge.top) !== undefined;) {
+      if (top.sequence > sequence) {
+        merge.step();
+        continue;
+      }
       const previousLength = this.keyLength;
       const shared = this.keepKey(top);
-      if (shared === previousLength && shared === this.keyLength) continue; // an older version
+      if (shared === previousLength && shared === this.keyLength) {
+        merge.step(); // an older version
+        continue;
+      }
       if (to !== undefined && shared < this.decidingBytes && this.hasReached(to)) {
         merge.size = 0;
         merge.top = undefined;
         return false;
       }
-      if (!top.live) continue;
       this.value = top.value;
       this.valueStart = top.valueStart;
       this.valueLength = top.valueLength;
-      if (this.time !== undefined && !this.unwrap()) continue;
-      merge.step();
-      return true;
+      const isVisible = top.live && (this.time === undefined || this.unwrap());
+      if (isVisible || !this.skipDeleted()) merge.step();
+      if (isVisible) return true;
     }
     return false;
   }
@@ -236,6 +288,7 @@ export class Scan {
         merge.step();
       } while ((top = merge.top) !== undefined && this.isCurrent(top));
       if (live && (this.time === undefined || this.unwrap())) return true;
+      this.skipDeleted();
     }
     return false;
   }

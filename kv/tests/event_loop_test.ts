@@ -1,4 +1,6 @@
 import { assert } from "@std/assert";
+import { turnIfDue } from "../../_internal/event_loop.ts";
+import { immediate } from "../../_internal/time.ts";
 import { Database, MemoryFileSystem } from "../mod.ts";
 
 const key = (i: number) => new TextEncoder().encode(`k${i}`);
@@ -29,5 +31,26 @@ Deno.test("Long loops over promises of a database let timers run", async () => {
     for (let i = 0; !fired && i < 300_000; i++) await step(i, () => fired);
     clearTimeout(timer);
     assert(fired, `no timer ran during a loop over ${name}`);
+  }
+});
+
+Deno.test("A few reads of large values let timers run", async () => {
+  await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+  const pages = db.namespace("pages", { keyEncoding: "utf8", valueEncoding: "utf8" });
+  for (const name of ["a", "b", "c"]) await pages.put(name, name.repeat(300_000));
+  const reads = {
+    get: () => pages.get("a"),
+    getMany: () => pages.getMany(["a", "b"]),
+    "for await": () => Array.fromAsync(pages.values()),
+  };
+
+  for (const [name, read] of Object.entries(reads)) {
+    // The count of work starts at zero, and a turn is overdue.
+    await turnIfDue(Infinity);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    let hasTurned = false;
+    immediate(() => hasTurned = true);
+    await read();
+    assert(hasTurned, name);
   }
 });
