@@ -31,10 +31,6 @@ function bufferFor(bytes: number): typeof bufferClass {
   return bufferClass;
 }
 
-function plainView({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
-  return new Uint8Array(buffer, byteOffset, length);
-}
-
 /**
  * The bytes of `data` as a byte string. Throws `GitError` ("corrupt") when `data` ends before
  * `end`.
@@ -57,8 +53,7 @@ export function toByteString(data: Uint8Array, start = 0, end: number = data.len
  * @category Text and patterns
  */
 export function fromByteString(text: ByteString): Uint8Array {
-  const buffer = bufferFor(text.length)?.from(text, "latin1");
-  if (buffer !== undefined) return plainView(buffer);
+  // Deno's `Buffer.from()` fills a plain array first, which takes several times as long.
   const out = new Uint8Array(text.length);
   for (let i = 0; i < out.length; i++) out[i] = text.charCodeAt(i);
   return out;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { runPaced, type Steps } from "./history/steps.ts";
 import { throwIfDenial } from "../_internal/permissions.ts";
 import { currentBranch, throwIfDamaged } from "./revision.ts";
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
@@ -212,6 +213,18 @@ function failure({ code, out, err, error }: Outcome, reason?: GitErrorReason): G
 function outputOf(outcome: Outcome): ByteString {
   if (outcome.code !== 0) throw failure(outcome);
   return outcome.out;
+}
+
+const CONVERTED_BYTES_PER_STEP = 1 << 16;
+
+/** `fromByteString()` for an output as large as an archive. */
+function* toBytesInSteps(text: ByteString): Steps<Uint8Array> {
+  const bytes = new Uint8Array(text.length);
+  for (let at = 0; at < text.length; at += CONVERTED_BYTES_PER_STEP) {
+    bytes.set(fromByteString(text.slice(at, at + CONVERTED_BYTES_PER_STEP)), at);
+    yield;
+  }
+  return bytes;
 }
 
 /** The commands that read files' contents and change nothing, so that they are safe to repeat. */
@@ -521,7 +534,8 @@ export class Git {
     input: Uint8Array = new Uint8Array(),
   ): Promise<Uint8Array> {
     checkCall("runBytes", arguments);
-    return fromByteString(await this.#output(args, new Uint8Array(input)));
+    const output = await this.#output(args, new Uint8Array(input));
+    return await runPaced(toBytesInSteps(output), undefined);
   }
 
   async #output(

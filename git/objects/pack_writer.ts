@@ -336,6 +336,8 @@ class PackPlan {
 
   /** Visits every object, and pauses now and then. */
   *#sweep({ signal }: PackWriterOptions, visit: (i: number) => void): Generator<Uint8Array, void> {
+    // Otherwise the ends of several sweeps would add up to one long step.
+    if (this.total > 255) yield NOTHING;
     let pauseAt = systemClock.monotonic() + SLICE_MS;
     for (let i = 0; i < this.total; i++) {
       visit(i);
@@ -1085,12 +1087,16 @@ export function* writeOnePack(
       summary = { ...summary, checksum: sealPack(file, size, store.algorithm) };
     }
     if (fsync) file.syncSync();
+    yield;
+
     const { checksum } = summary;
-    const path = `${prefix}-${toHex(checksum)}`;
-    publishFile(temp, `${path}.pack`);
     const index = options.indexVersion === 1
       ? formatPackIndexV1(entries, checksum, store.algorithm)
       : formatPackIndex(entries, checksum, store.algorithm, options.largeOffsetsFrom);
+    yield;
+
+    const path = `${prefix}-${toHex(checksum)}`;
+    publishFile(temp, `${path}.pack`);
     writeFileAtomically(`${path}.idx`, index, { mode: 0o444, fsync });
     if (fsync) syncDirectory(directory);
     return { written: { ...summary, path }, ids: new Set(entries.map(({ id }) => id)) };

@@ -108,9 +108,10 @@ export function* prunePacked(
   context: Context,
   { dryRun }: Pick<PruneOptions, "dryRun"> = {},
 ): Steps<void> {
+  yield;
   const { objects } = context.repo;
   const packs = objects.holdPacks();
-  for (const id of [...objects.looseIds(true)]) {
+  for (const id of objects.looseIds(true)) {
     if (!packs.some((pack) => pack.find(id) >= 0)) continue;
     const path = `${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`;
     if (dryRun) context.out(`rm -f ${path}\n`);
