@@ -32,6 +32,14 @@ export function isPermitted(descriptor: Deno.PermissionDescriptor): boolean {
   return stateOf(descriptor) === "granted";
 }
 
+/** Tells whether all files, or all in a folder, may be read without a prompt. */
+export function mayReadAll(folder?: string): boolean {
+  const status = globalThis.Deno?.permissions.querySync(
+    folder === undefined ? { name: "read" } : { name: "read", path: folder },
+  );
+  return status === undefined || (status.state === "granted" && !status.partial);
+}
+
 /** Tells whether something is neither allowed nor denied by a flag. */
 export function isUnlisted(descriptor: Deno.PermissionDescriptor): boolean {
   return stateOf(descriptor) === "prompt";

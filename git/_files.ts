@@ -4,8 +4,9 @@
  * @module
  */
 import { builtIn } from "../_internal/built_in.ts";
-import { isPermitted, isUnlisted, throwIfDenial } from "../_internal/permissions.ts";
+import { isUnlisted, mayReadAll, throwIfDenial } from "../_internal/permissions.ts";
 import { syncFolderWith } from "../_internal/platform_rules.ts";
+import { systemClock } from "../_internal/time.ts";
 import {
   type ByteString,
   decodeText,
@@ -38,6 +39,7 @@ export function isAbsolute(path: ByteString): boolean {
 /** Reads a whole file; `undefined` when there is none (or a directory is in the way). */
 export function readFileIfAny(path: ByteString): Uint8Array | undefined {
   if (isRawName(path)) return onRawName(path, 'cat "$p"');
+  if (isKnownAbsent(path)) return undefined;
   try {
     return Deno.readFileSync(nativePath(path));
   } catch (error) {
@@ -69,19 +71,33 @@ export function isOutOfReach(path: ByteString): boolean {
   return isUnlisted({ name: "read", path: nativePath(path) });
 }
 
+/** That is how hooks are turned off, and Deno would look there only with --allow-all. */
+function isBelowNull(path: ByteString): boolean {
+  return path.startsWith("/dev/null/");
+}
+
 let existsSync: ((path: string) => boolean) | undefined;
 
 /**
- * Whether an optional file is absent, found without the error that costs 25 times the lookup. After
- * `false`, the file may still be absent. A dangling link, or a file in a folder that the user may
- * not enter, counts as absent. A single command does not ask, since `node:fs` is slow to load.
+ * Whether a file is absent, found without the error that costs 25 times the lookup. After `false`,
+ * the file may still be absent. A dangling link counts as absent. A single command does not ask,
+ * since `node:fs` is slow to load.
  */
 export function isKnownAbsent(path: ByteString): boolean {
-  if (!currentProcess().isLongLived || isRawName(path)) return false;
+  const process = currentProcess();
+  if (!process.isLongLived || isRawName(path) || isBelowNull(path)) return false;
 
   existsSync ??= builtIn("node:fs")?.existsSync;
   const native = nativePath(path);
-  return existsSync?.(native) === false && isPermitted({ name: "read", path: native });
+  if (existsSync?.(native) !== false) return false;
+
+  // A folder that the user may not enter hides its files too, and its own `.` with them.
+  const mayReadAny = process.mayReadAnyFile ??= mayReadAll();
+  for (let folder = directoryName(native);; folder = directoryName(folder)) {
+    if (!mayReadAny && !mayReadAll(folder)) return false;
+    if (existsSync(`${folder}/.`)) return true;
+    if (existsSync(folder) || folder === directoryName(folder)) return false;
+  }
 }
 
 /** Whether an error says that nothing is at a path. */
@@ -97,13 +113,16 @@ export function isMissing(error: unknown): boolean {
 /** `lstat`, or `undefined` when nothing is there. */
 export function lstat(path: ByteString): Deno.FileInfo | undefined {
   if (isRawName(path)) return lstatRawName(path);
-  return stat(path, Deno.lstatSync);
+  return statWith(Deno.lstatSync, path);
 }
 
 /** `stat`, or `undefined` when nothing is there. */
-export function stat(path: ByteString, read = Deno.statSync): Deno.FileInfo | undefined {
-  // That is how hooks are turned off, and Deno would look there only with --allow-all.
-  if (path.startsWith("/dev/null/")) return undefined;
+export function stat(path: ByteString): Deno.FileInfo | undefined {
+  return isKnownAbsent(path) ? undefined : statWith(Deno.statSync, path);
+}
+
+function statWith(read: typeof Deno.statSync, path: ByteString): Deno.FileInfo | undefined {
+  if (isBelowNull(path)) return undefined;
   try {
     return read(nativePath(path));
   } catch (error) {
@@ -111,6 +130,19 @@ export function stat(path: ByteString, read = Deno.statSync): Deno.FileInfo | un
     if (isMissing(error) || (error as { code?: string }).code === undefined) return undefined;
     throw error;
   }
+}
+
+/** A directory that was changed this long ago (ms) can be told by its time from a later state. */
+const SETTLED_MS = 2000;
+
+/** Whether a folder with this modification time is sure to get another at its next change. */
+export function isSettled(modifiedMs: number): boolean {
+  return systemClock.now() - modifiedMs > SETTLED_MS;
+}
+
+/** A text that differs after a file has been changed or replaced in a later tick. */
+export function fileIdentity({ dev, ino, size, mtime, ctime }: Deno.FileInfo): string {
+  return `${dev} ${ino} ${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
 }
 
 /** Whether a directory is there. */
@@ -159,6 +191,7 @@ export interface DirectoryEntry {
 /** Names in a directory, unsorted; empty when there is none. */
 export function listDirectory(path: ByteString): DirectoryEntry[] {
   if (isRawName(path)) return listRawNames(path) ?? [];
+  if (isKnownAbsent(path)) return [];
   const out: DirectoryEntry[] = [];
   let garbled = false;
   try {

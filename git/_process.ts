@@ -37,6 +37,8 @@ export interface Process {
   keepsIgnoredFiles?: boolean | undefined;
   /** Whether more calls are likely to follow in this program, so that caches pay. */
   isLongLived?: boolean | undefined;
+  /** Whether Deno lets it read every file, once that has been asked. */
+  mayReadAnyFile?: boolean;
 }
 
 function writerOf(stream: "stdout" | "stderr"): (data: Uint8Array) => void {
@@ -59,6 +61,9 @@ const REAL: Process = {
   isTerminal: (stream) => Deno[stream].isTerminal(),
   execute: (program, options) => new Deno.Command(program, options).outputSync(),
 };
+
+/** The unset variables whose permission was asked for, which costs more than all else in a look-up. */
+const checkedVariables = new Set<string>();
 
 let storage: AsyncLocalStorage<Process> | undefined;
 
@@ -107,7 +112,10 @@ export function withProcess<T>(options: ProcessOptions, run: () => T): T {
   return storage.run({
     env: {
       get(name) {
-        if (!variables.has(name)) warnIfDenied(name);
+        if (!variables.has(name) && !checkedVariables.has(name)) {
+          checkedVariables.add(name);
+          warnIfDenied(name);
+        }
         return variables.get(name);
       },
       set: (name, value) => void variables.set(name, value),

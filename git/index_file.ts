@@ -10,6 +10,7 @@
 import { readU32 } from "../_internal/bytes/big_endian.ts";
 import { type ByteString, ByteWriter, offsetVarint, toByteString, toHex } from "./_bytes.ts";
 import { directoriesAbove, readFileIfAny, stat } from "./_files.ts";
+import { currentProcess } from "./_process.ts";
 import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./worktree/split_index.ts";
 import { corrupt } from "./errors.ts";
 import type { LockFile } from "./lock_file.ts";
@@ -351,16 +352,57 @@ export class GitIndex {
   }
 }
 
+/** A larger index is not kept: parsed, it takes about four times the size of its file. */
+const MAX_KEPT_BYTES = 8 << 20;
+
+/** The index that was read or written last. It counts for any file with the very same bytes. */
+let kept: { readonly data: Uint8Array; readonly index: GitIndex } | undefined;
+
+function copyCacheTree({ count, id, children }: CacheTree, algorithm: HashAlgorithm): CacheTree {
+  const copy: CacheTree = { count, id: count < 0 ? algorithm.zero : id, children: new Map() };
+  for (const [name, child] of children) copy.children.set(name, copyCacheTree(child, algorithm));
+  return copy;
+}
+
+/** A copy that shares nothing that can change. */
+function copyIndex(index: GitIndex): GitIndex {
+  const copy = new GitIndex(index.algorithm);
+  copy.replaceAll(index.entries.map((entry) => ({ ...entry, stat: { ...entry.stat } })));
+  copy.cacheTree = index.cacheTree && copyCacheTree(index.cacheTree, index.algorithm);
+  if (index.resolveUndo.size > 0) copy.resolveUndo = structuredClone(index.resolveUndo);
+  copy.changed = false;
+  return copy;
+}
+
+function keepIndex(data: Uint8Array, index: GitIndex): void {
+  if (!currentProcess().isLongLived || data.length > MAX_KEPT_BYTES) return;
+  kept = { data, index: copyIndex(index) };
+}
+
+function findKeptIndex(data: Uint8Array, algorithm: HashAlgorithm): GitIndex | undefined {
+  if (kept?.index.algorithm !== algorithm || kept.data.length !== data.length) return undefined;
+  if (toByteString(kept.data) !== toByteString(data)) return undefined;
+
+  const index = copyIndex(kept.index);
+  index.version = readU32(data, 4);
+  return index;
+}
+
+function parseAndKeep(path: ByteString, data: Uint8Array, algorithm: HashAlgorithm): GitIndex {
+  let isSplit = false;
+  const index = parseIndex(data, algorithm, (id) => {
+    isSplit = true;
+    return readFileIfAny(`${path.slice(0, path.lastIndexOf("/") + 1)}sharedindex.${id}`);
+  });
+  if (!isSplit) keepIndex(data, index);
+  return index;
+}
+
 /** Reads an index file; a missing one is an empty index. */
 export function readIndex(path: ByteString, algorithm: HashAlgorithm): GitIndex {
   const data = readFileIfAny(path);
   if (data === undefined || data.length === 0) return new GitIndex(algorithm);
-  const slash = path.lastIndexOf("/");
-  const index = parseIndex(
-    data,
-    algorithm,
-    (id) => readFileIfAny(`${path.slice(0, slash + 1)}sharedindex.${id}`),
-  );
+  const index = findKeptIndex(data, algorithm) ?? parseAndKeep(path, data, algorithm);
   const modified = stat(path)?.mtime?.getTime() ?? 0;
   index.timestamp = Math.floor(modified / 1000);
   index.timestampNs = (modified % 1000) * 1_000_000;
@@ -649,15 +691,12 @@ export function formatIndex(index: GitIndex, skipHash = false): Uint8Array {
   return out.view();
 }
 
-/** Writes an index into a lock that is held, and moves it into place. */
-export function commitIndex(
-  index: GitIndex,
-  lock: LockFile,
-  options: { fsync?: boolean } = {},
-): void {
-  lock.write(formatIndex(index));
-  lock.commit(options.fsync ?? true);
-  index.changed = false;
+/** Writes an index into a lock that is held, and closes that. */
+export function writeIndexTo(lock: LockFile, index: GitIndex, fsync: boolean): void {
+  const data = formatIndex(index);
+  lock.write(data);
+  lock.close(fsync);
+  keepIndex(data, index);
 }
 
 /** Puts stat data from the file system into the form the index keeps. */

@@ -123,6 +123,11 @@ export class LockFile {
     this.#file = undefined;
   }
 
+  /** Opens the lock file again after {@linkcode close}, and empties it. */
+  reopen(): void {
+    this.#file = Deno.openSync(nativePath(`${this.path}.lock`), { write: true, truncate: true });
+  }
+
   /** Moves what was written into place and gives up the lock. */
   commit(fsync = true): void {
     this.close(fsync);

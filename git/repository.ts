@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { systemClock } from "../_internal/time.ts";
 import { type ByteString, encodeText } from "./_bytes.ts";
 import { absolutePath, directoryName, nativePath, stat } from "./_files.ts";
 import {
@@ -18,7 +19,7 @@ import { type Config, parseInt64 } from "./config.ts";
 import { loadConfig, localValue } from "./repository/config_files.ts";
 import { GitError } from "./errors.ts";
 import { type Environment, identity } from "./ident.ts";
-import { commitIndex, type GitIndex, readIndex } from "./index_file.ts";
+import { type GitIndex, readIndex, writeIndexTo } from "./index_file.ts";
 import { LockFile } from "./lock_file.ts";
 import { setShallow } from "./merge_base.ts";
 import { FileObjectStore, type FileObjectStoreOptions } from "./objects/file_object_store.ts";
@@ -33,7 +34,7 @@ import type { FileRefStore } from "./refs/ref_store.ts";
 import { openRefStore } from "./refs/reftable_store.ts";
 import { readShallow } from "./history/shallow.ts";
 import { collapseSparseIndex, expandSparseIndex } from "./worktree/sparse_checkout.ts";
-import { distrustRecentEntries } from "./worktree/status.ts";
+import { distrustChanged, findRacyEntries } from "./worktree/status.ts";
 import { rememberIndex } from "./worktree/worktree_content.ts";
 import { declareSharing } from "./repository/sharing.ts";
 
@@ -313,9 +314,36 @@ export class Repository {
 
   /** Writes the index under its lock. */
   writeIndex(index: GitIndex, lock: LockFile = this.lockIndex()): void {
-    distrustRecentEntries(this, index);
-    commitIndex(collapseSparseIndex(this, index), lock, { fsync: this.fsync });
+    this.prepareIndex(index, lock);
+    lock.commit(this.fsync);
     index.changed = false;
+  }
+
+  /**
+   * Writes an index into a lock file, which is closed but not yet moved into place.
+   *
+   * @internal
+   */
+  prepareIndex(index: GitIndex, lock: LockFile): void {
+    const write = () => writeIndexTo(lock, collapseSparseIndex(this, index), this.fsync);
+
+    // An entry of this second is racy in the new index too, so its readers compare the content.
+    // One with Git's nanoseconds is checked anyway, since some readers trust those.
+    const second = Math.floor(systemClock.now() / 1000);
+    const { deferred = [], due = [] } = Object.groupBy(
+      findRacyEntries(this, index),
+      ({ stat }) => stat.mtime >= second && stat.mtimeNs % 1_000_000 === 0 ? "deferred" : "due",
+    );
+    distrustChanged(this, due);
+    write();
+    if (deferred.length === 0) return;
+
+    // The second may have ended meanwhile, or the file system may have another clock.
+    const writtenMs = stat(`${lock.path}.lock`)?.mtime?.getTime() ?? Infinity;
+    const areRacy = deferred.every(({ stat }) => stat.mtime >= Math.floor(writtenMs / 1000));
+    if (areRacy || !distrustChanged(this, deferred)) return;
+    lock.reopen();
+    write();
   }
 
   /**

@@ -114,17 +114,35 @@ export function checkoutFile(gate: WorktreeGate, { path, mode, id }: TreeFile): 
   ensureSafePath(path, mode);
   const full = repository.worktreePath(path);
   const entry = makeEntry(path, mode, id);
-  const makeRoom = () => gate.makeRoom(path, mode);
   if (isGitlinkMode(mode)) {
-    makeRoom();
+    gate.makeRoom(path, mode);
     makeDirectories(full);
     const now = lstat(full);
     if (now !== undefined) entry.stat = statDataOf(now);
     return entry;
   }
-  writeBlobTo(repository, entry, full, makeRoom);
+  writeBlobTo(repository, entry, full, (create) => createInRoom(gate, entry, create));
   entry.stat = statDataOf(lstat(full)!);
   return entry;
+}
+
+/**
+ * Creates a file after making room for it. In a new folder it tries first, since a look-up that
+ * finds nothing is slow. On POSIX, exclusive creation neither replaces a file nor follows a link.
+ */
+function createInRoom(gate: WorktreeGate, { path, mode }: TreeFile, create: () => void): void {
+  gate.makeFoldersAbove(path);
+  const isExclusive = Deno.build.os !== "windows" && !isRawName(gate.repository.worktreePath(path));
+  if (isExclusive && gate.isInNewFolder(path)) {
+    try {
+      return create();
+    } catch (error) {
+      if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
+    }
+  }
+
+  gate.makeRoom(path, mode);
+  create();
 }
 
 /** Like {@linkcode checkoutFile}, but refuses to replace a file by a folder. */
@@ -153,12 +171,12 @@ function refuseImpossibleName(path: ByteString): void {
   );
 }
 
-/** Creates `full` with a blob as the worktree has it. `makeRoom` removes what is there. */
+/** Creates `full` with a blob as the worktree has it. `place` removes what is there, and calls `create`. */
 export function writeBlobTo(
   repository: Repository,
   { path, mode, id }: TreeFile,
   full: ByteString,
-  makeRoom?: () => void,
+  place: (create: () => void) => void = (create) => create(),
 ): void {
   refuseImpossibleName(path);
   // The content comes first: if a filter fails, the old file stays.
@@ -171,23 +189,24 @@ export function writeBlobTo(
     ? readPieces(lfsObjectPath(commonDir, pointer.oid))
     : big ?? [isLinkMode(mode) ? data : smudgeContent(repository, path, data)];
   const link = isLinkMode(mode) && repository.config.bool("core.symlinks", true);
-  makeRoom?.();
-  if (isRawName(full)) {
-    const script = link
-      ? 'ln -s -- "$(cat)" "$p"'
-      : `set -C; cat >"$p"${mode & 0o100 ? ' && chmod +x "$p"' : ""}`;
-    if (onRawName(full, script, [...pieces][0]) !== undefined) return;
-    throw new GitError("io", `Cannot create '${path}', whose name is not UTF-8. ${LEAVE_OUT}`);
-  }
-  if (link) Deno.symlinkSync(decodeText(toByteString(data)), nativePath(full));
-  else {
-    using file = Deno.openSync(nativePath(full), {
-      write: true,
-      createNew: true,
-      mode: mode & 0o100 ? 0o777 : 0o666,
-    });
-    for (const piece of pieces) writeAll(file, piece);
-  }
+  place(() => {
+    if (isRawName(full)) {
+      const script = link
+        ? 'ln -s -- "$(cat)" "$p"'
+        : `set -C; cat >"$p"${mode & 0o100 ? ' && chmod +x "$p"' : ""}`;
+      if (onRawName(full, script, [...pieces][0]) !== undefined) return;
+      throw new GitError("io", `Cannot create '${path}', whose name is not UTF-8. ${LEAVE_OUT}`);
+    }
+    if (link) Deno.symlinkSync(decodeText(toByteString(data)), nativePath(full));
+    else {
+      using file = Deno.openSync(nativePath(full), {
+        write: true,
+        createNew: true,
+        mode: mode & 0o100 ? 0o777 : 0o666,
+      });
+      for (const piece of pieces) writeAll(file, piece);
+    }
+  });
 }
 
 /** A file of a tree. */

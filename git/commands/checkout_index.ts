@@ -70,7 +70,11 @@ function exportEntry({ repo }: Cli, entry: IndexEntry, prefix: ByteString, force
   }
 
   makeDirectories(isGitlinkMode(entry.mode) ? target : directoryName(target));
-  if (!isGitlinkMode(entry.mode)) writeBlobTo(repo, entry, target, () => removeTree(target));
+  if (isGitlinkMode(entry.mode)) return;
+  writeBlobTo(repo, entry, target, (create) => {
+    removeTree(target);
+    create();
+  });
 }
 
 /** Writes the entries that the options allow; returns complaints about files that stay different. */

@@ -7,7 +7,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { nativePath } from "../_files.ts";
+import { fileIdentity, nativePath } from "../_files.ts";
 
 /** The limits hold for the whole process, however many repositories it opens. */
 const MAX_IDLE_BYTES = 64 << 20;
@@ -47,8 +47,8 @@ export function resumeOrOpen<Reader extends Resumable>(
 ): Reader {
   const file = Deno.openSync(nativePath(path), { read: true });
   try {
-    const { dev, ino, size, mtime, ctime } = file.statSync();
-    const identity = [dev, ino, size, mtime?.getTime(), ctime?.getTime()].join();
+    const info = file.statSync();
+    const identity = fileIdentity(info);
     const key = `${format} ${path}`;
 
     const kept = take(key);
@@ -58,7 +58,7 @@ export function resumeOrOpen<Reader extends Resumable>(
     }
     kept?.close();
 
-    const reader = create(file, size);
+    const reader = create(file, info.size);
     origins.set(reader, { key, identity });
     return reader;
   } catch (error) {

@@ -13,8 +13,8 @@ import {
   inFolder,
   isAbsolute,
   isDirectory,
-  isKnownAbsent,
   isMissing,
+  isSettled,
   joinPath,
   listDirectory,
   makeDirectories,
@@ -200,8 +200,6 @@ const LONGEST_REPLACEMENT_CHAIN = 5;
 const MAX_HEADER = 64;
 /** Longest header of a loose object with one of the known types, with its NUL. */
 const MAX_HEADER_SIZE = 32;
-/** A directory that was changed this long ago (ms) can be told by its time from a later state. */
-const SETTLED_MS = 2000;
 /** Each try that fails has lost a race to another repack. */
 const MAX_RACES = 100;
 /** How far headers of objects of unknown types may go. */
@@ -577,7 +575,7 @@ export class FileObjectStore implements ObjectStore {
   loosePath(id: ObjectId): ByteString | undefined {
     for (const directory of this.directories()) {
       const path = `${directory}/${id.slice(0, 2)}/${id.slice(2)}`;
-      if (!isKnownAbsent(path) && stat(path) !== undefined) return path;
+      if (stat(path) !== undefined) return path;
     }
     return undefined;
   }
@@ -1094,11 +1092,6 @@ export class FileObjectStore implements ObjectStore {
   [Symbol.dispose](): void {
     this.close();
   }
-}
-
-/** Whether a folder with this modification time is sure to get another at its next change. */
-function isSettled(modifiedMs: number): boolean {
-  return systemClock.now() - modifiedMs > SETTLED_MS;
 }
 
 /** Flushes a folder of loose objects, unless a repack has taken its files and removed it. */

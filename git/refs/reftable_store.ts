@@ -9,6 +9,7 @@ import {
   baseName,
   directoriesAbove,
   exists,
+  isKnownAbsent,
   readFileIfAny,
   readTextIfAny,
   removeFile,
@@ -255,7 +256,7 @@ class ReftableStore extends FileRefStore {
 
 /** Opens the refs of a Git directory in the format that it has. */
 export function openRefStore(...args: ConstructorParameters<typeof FileRefStore>): FileRefStore {
-  return exists(`${args[1]}/reftable/tables.list`)
+  return !isKnownAbsent(`${args[1]}/reftable`) && exists(`${args[1]}/reftable/tables.list`)
     ? new ReftableStore(...args)
     : new FileRefStore(...args);
 }

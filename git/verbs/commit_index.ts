@@ -15,8 +15,8 @@ import {
   unmergedPaths,
 } from "../index_file.ts";
 import { LockFile } from "../lock_file.ts";
-import { collapseSparseIndex, expandSparseIndex } from "../worktree/sparse_checkout.ts";
-import { distrustRecentEntries, flattenTree, writeIndexTree } from "../worktree/status.ts";
+import { expandSparseIndex } from "../worktree/sparse_checkout.ts";
+import { flattenTree, writeIndexTree } from "../worktree/status.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
 import { addPath } from "./add_path.ts";
 import { type Context, Exit } from "./context.ts";
@@ -122,11 +122,11 @@ export class CommitIndex {
     const context = this.#context;
     // The trees are needed in a moment; with them in the index they need not be made twice.
     writeIndexTree(context.repo, committed);
-    write(context, remaining, this.#lock!);
+    context.repo.prepareIndex(remaining, this.#lock!);
     if (committed === remaining) return;
 
     this.#scratch = LockFile.take(context.gitPath(`partial-commit-${Deno.pid}`));
-    write(context, committed, this.#scratch);
+    context.repo.prepareIndex(committed, this.#scratch);
   }
 
   /** Reads the content again, after a hook may have changed it. */
@@ -149,12 +149,6 @@ export class CommitIndex {
     this.#scratch = undefined;
     this.#lock = undefined;
   }
-}
-
-function write(context: Context, index: GitIndex, lock: LockFile): void {
-  distrustRecentEntries(context.repo, index);
-  lock.write(formatIndex(collapseSparseIndex(context.repo, index)));
-  lock.close(context.repo.fsync);
 }
 
 /** Fails when the index has conflicts. */

@@ -9,7 +9,6 @@ import { unlessDenied } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
 import {
   isAbsolute,
-  isKnownAbsent,
   isOutOfReach,
   listDirectory,
   lstat,
@@ -193,8 +192,8 @@ export class WorktreeComparer {
   }
 
   /** Whether writing over a file would lose changes, whatever marks its entry has. */
-  hasChanges(entry: IndexEntry): boolean {
-    const state = this.state({ ...entry, assumeValid: false, skipWorktree: false });
+  hasChanges(entry: IndexEntry, info: Deno.FileInfo | undefined = this.info(entry.path)): boolean {
+    const state = this.#compare(entry, info, false, false);
     return state !== "clean" && state !== "deleted";
   }
 
@@ -204,8 +203,15 @@ export class WorktreeComparer {
    */
   state(entry: IndexEntry, refresh = false, statOnly = false): EntryState {
     if (entry.assumeValid || entry.skipWorktree) return "clean";
+    return this.#compare(entry, this.info(entry.path), refresh, statOnly);
+  }
 
-    const info = this.info(entry.path);
+  #compare(
+    entry: IndexEntry,
+    info: Deno.FileInfo | undefined,
+    refresh: boolean,
+    statOnly: boolean,
+  ): EntryState {
     const mode = this.modeIfPresent(entry, info);
     if (mode === entry.mode && !entry.intentToAdd) {
       const id = isGitlinkMode(mode)
@@ -794,7 +800,7 @@ export function ignoreRulesOf(repository: Repository, index?: GitIndex): IgnoreR
   const rules = new IgnoreRules(
     (path) => {
       const full = repository.worktreePath(path);
-      return (isKnownAbsent(full) ? undefined : readTextIfAny(full)) ?? skipped(path);
+      return readTextIfAny(full) ?? skipped(path);
     },
     repository.config.bool("core.ignorecase", false),
   );
@@ -926,18 +932,22 @@ export function writeIndexTree(
   return node.id;
 }
 
-/**
- * Before an index is written: an entry whose file changed in the very second the index was last
- * written, with its stat data unchanged, gets a size of zero, so that every later reader compares
- * content.
- */
-export function distrustRecentEntries(repository: Repository, index: GitIndex): void {
-  if (index.timestamp === 0 || repository.paths.workTree === undefined) return;
+/** The entries whose files may have changed unseen, in the second in which the index was written. */
+export function findRacyEntries(repository: Repository, index: GitIndex): IndexEntry[] {
+  if (index.timestamp === 0 || repository.paths.workTree === undefined) return [];
+  return index.entries.filter(({ stat }) => stat.mtime >= index.timestamp && stat.size > 0);
+}
 
-  const recent = index.entries.filter(({ stat }) => stat.mtime >= index.timestamp && stat.size > 0);
-  for (const entry of recent) {
-    if (unlessDenied(() => hidesChange(repository, entry)) ?? true) entry.stat.size = 0;
-  }
+/**
+ * Gives a size of zero to the entries whose files have changed with their stat data unchanged, so
+ * that every later reader compares content. Returns whether there were any.
+ */
+export function distrustChanged(repository: Repository, entries: readonly IndexEntry[]): boolean {
+  const changed = entries.filter((entry) =>
+    unlessDenied(() => hidesChange(repository, entry)) ?? true
+  );
+  for (const entry of changed) entry.stat.size = 0;
+  return changed.length > 0;
 }
 
 /** Whether a file differs from its entry in nothing but its content. */

@@ -74,6 +74,8 @@ export class WorktreeGate {
   readonly #forfeited = new Set<ByteString>();
   /** The folders that are known to be real ones, during {@linkcode rememberFolders}. */
   #folders: Set<ByteString> | undefined;
+  /** Those of them that the gate has made. */
+  readonly #newFolders = new Set<ByteString>();
   #knownIndex: GitIndex | undefined;
   #comparer: WorktreeComparer | undefined;
   #rules: IgnoreRules | undefined;
@@ -115,7 +117,7 @@ export class WorktreeGate {
       const above = entry.skipWorktree ? undefined : this.fileAbove(entry.path);
       return above !== undefined && stat(this.repository.worktreePath(above))?.isFile === true;
     }
-    if (info.isDirectory || this.#files.hasChanges(entry)) return true;
+    if (info.isDirectory || this.#files.hasChanges(entry, info)) return true;
 
     this.#stored.add(entry.path);
     return false;
@@ -124,6 +126,7 @@ export class WorktreeGate {
   /** Whether writing a path would destroy an untracked file that the force does not cover. */
   losesUntracked(path: ByteString, mode: number): boolean {
     if (this.#force.has("untracked")) return false;
+    if (this.#stored.has(path) && this.#index.hasPath(path)) return false;
     return this.#inTheWay(path, mode).some((file) =>
       this.#entriesOf(file).length === 0 && !this.#force.has(this.#workIn(file))
     );
@@ -157,7 +160,14 @@ export class WorktreeGate {
    */
   rememberFolders(): Disposable {
     this.#folders = new Set();
+    this.#newFolders.clear();
     return { [Symbol.dispose]: () => this.#folders = undefined };
+  }
+
+  /** Whether a path is in a folder that the gate has made and still remembers. */
+  isInNewFolder(path: ByteString): boolean {
+    const folder = directoryName(path);
+    return this.#newFolders.has(folder) && this.#folders?.has(folder) === true;
   }
 
   /**
@@ -165,17 +175,7 @@ export class WorktreeGate {
    * a folder stays.
    */
   makeRoom(path: ByteString, mode: number): void {
-    const { repository } = this;
-    for (const above of directoriesAbove(path)) {
-      if (this.#folders?.has(above)) continue;
-      const info = this.#info(above);
-      if (!info?.isDirectory) {
-        // A link goes too, since it may lead out of the worktree.
-        if (info !== undefined) this.#removeFile(above);
-        makeDirectories(repository.worktreePath(above));
-      }
-      this.#folders?.add(above);
-    }
+    this.makeFoldersAbove(path);
 
     const info = this.#info(path);
     if (info === undefined) return;
@@ -185,6 +185,21 @@ export class WorktreeGate {
       // All are forgotten: where case is ignored, this folder may be known by another spelling.
       this.#folders?.clear();
       this.removeAll(path);
+    }
+  }
+
+  /** Makes real folders on the way to a path. */
+  makeFoldersAbove(path: ByteString): void {
+    for (const above of directoriesAbove(path)) {
+      if (this.#folders?.has(above)) continue;
+      const info = this.#info(above);
+      if (!info?.isDirectory) {
+        // A link goes too, since it may lead out of the worktree.
+        if (info !== undefined) this.#removeFile(above);
+        makeDirectories(this.repository.worktreePath(above));
+        this.#newFolders.add(above);
+      }
+      this.#folders?.add(above);
     }
   }
 

@@ -3,7 +3,14 @@
  *
  * @module
  */
-import { exists, readTextIfAny, removeFile, removeTree, writeFile } from "../../_files.ts";
+import {
+  exists,
+  isKnownAbsent,
+  readTextIfAny,
+  removeFile,
+  removeTree,
+  writeFile,
+} from "../../_files.ts";
 import type { Context } from "../context.ts";
 import type { ByteString } from "../../_bytes.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
@@ -39,7 +46,7 @@ export function writeStateFiles(context: Context, files: StateFiles, prefix = ""
 /** Lists the files that unfinished operations have left. */
 function traces(context: Context): { path: ByteString; owner: string }[] {
   return Object.entries(OWNERS).map(([name, owner]) => ({ path: context.gitPath(name), owner }))
-    .filter(({ path }) => exists(path));
+    .filter(({ path }) => !isKnownAbsent(path) && exists(path));
 }
 
 /** Forgets about a merge. */
