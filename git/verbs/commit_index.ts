@@ -6,14 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { directoriesAbove, lstat } from "../_files.ts";
 import { GitError } from "../errors.ts";
-import {
-  formatIndex,
-  GitIndex,
-  type IndexEntry,
-  makeEntry,
-  readIndex,
-  unmergedPaths,
-} from "../index_file.ts";
+import { GitIndex, type IndexEntry, makeEntry, readIndex, unmergedPaths } from "../index_file.ts";
 import { LockFile } from "../lock_file.ts";
 import { expandSparseIndex } from "../worktree/sparse_checkout.ts";
 import { flattenTree, writeIndexTree } from "../worktree/status.ts";

@@ -18,7 +18,6 @@ import { bloomHash } from "../tables/bloom.ts";
 import { copyRange, EMPTY, writeFixed32, writeFixed64, writeVarint } from "../_bytes.ts";
 import { Compactor } from "../compaction/compactor.ts";
 import type { Cursor } from "../reads/cursor.ts";
-import { EmptyRanges } from "../reads/empty_ranges.ts";
 import { DatabaseFiles } from "./files.ts";
 import { Flush } from "../compaction/flush.ts";
 import { areWorkersUseful, FLUSH_THREAD } from "../compaction/flush_thread.ts";
@@ -33,7 +32,7 @@ import { Memtable } from "./memtable.ts";
 import { prepare, readableValue, sizeOfBatch } from "./operations.ts";
 import { MANIFEST_BYTES, readManifest, writeManifest } from "../recovery/manifest.ts";
 import { RowCache } from "../reads/row_cache.ts";
-import { boundsOf } from "../reads/range.ts";
+import { boundsOf, EmptyRanges } from "../reads/range.ts";
 import { Scan, Slab } from "../reads/scan.ts";
 import type { Compression } from "../tables/table_builder.ts";
 import {

@@ -3,9 +3,8 @@ import { countBytes } from "../../_internal/event_loop.ts";
 import { checkBytes } from "../_arguments.ts";
 import { compareBytes, compareRanges, copyRange, EMPTY } from "../_bytes.ts";
 import { type Cursor, Merge } from "./cursor.ts";
-import type { EmptyRanges } from "./empty_ranges.ts";
 import { envelopeBytes, expiryOf } from "../engine/envelope.ts";
-import { after } from "./range.ts";
+import { after, type EmptyRanges } from "./range.ts";
 import { CorruptionError, DatabaseClosedError } from "../errors.ts";
 import type { IteratorSource } from "../iterator.ts";
 
