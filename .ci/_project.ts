@@ -24,13 +24,21 @@ export interface Config {
   [field: string]: unknown;
 }
 
+/** The generated entry points and declarations of a linked clone, which `deno task types` writes. */
+export const TYPES_FOLDER = ".types";
+
+const GENERATED_ENTRY = /^\.\/\.types\/(?<stem>.+)\.js$/;
+
+/** Returns `deno.json`, with the source file of each export in place of its generated entry point. */
 export function readConfig(): Config {
-  return structuredClone(config);
+  const exports = Object.entries(config.exports)
+    .map(([name, path]) => [name, path.replace(GENERATED_ENTRY, "./$<stem>.ts")]);
+  return { ...structuredClone(config), exports: Object.fromEntries(exports) };
 }
 
 /** The paths of the package's entry points. */
 export const EXPORTED: ReadonlySet<string> = new Set(
-  Object.values(config.exports).map((path) => path.replace("./", "")),
+  Object.values(readConfig().exports).map((path) => path.replace("./", "")),
 );
 
 /** Turns an absolute path into one from the root, with forward slashes. */
@@ -38,8 +46,8 @@ export function pathFromRoot(path: string): string {
   return relative(ROOT, path).replaceAll("\\", "/");
 }
 
-/** Folders whose files are not the project's own. */
-const SKIPPED: ReadonlySet<string> = new Set([".git", ".soak", ".suites", "node_modules", "dist"]);
+/** Folders whose files are generated, or not the project's own. */
+const SKIPPED: ReadonlySet<string> = new Set([".git", ".soak", ".suites", TYPES_FOLDER, "node_modules", "dist"]);
 
 /** Every file of the tree by its path from the root, sorted; `.git` and installed packages left out. */
 export function listFiles(folder = ROOT): string[] {

@@ -4,7 +4,7 @@ import ts from "npm:typescript@5.9.3";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { relativeSpecifier } from "./rewrite.ts";
 
-const SPECIFIER = /(?<=\bfrom "|\bimport\("|^import ")\.{1,2}\/[^"]+\.ts(?=")/gm;
+export const SPECIFIER = /(?<=\bfrom "|\bimport\("|^import ")\.{1,2}\/[^"]+\.ts(?=")/gm;
 /** A use of all that a file exports, which would gain the names of the others. */
 const WHOLE_FILE = /(?:\*(?: as \w+)? from |\bimport\()"(?<specifier>\.[^"]+)"(?!\)\.)/g;
 /** An import of one name, as `pruneDeclarations()` writes it. */
@@ -22,6 +22,11 @@ interface Group {
   paths: string[];
   /** The file that declares each name that the group's files use. */
   origins: Map<string, string>;
+}
+
+interface JoinOptions {
+  /** Also joins files that different entry points lead to, so that each reads more than it needs. */
+  wholeFolders?: boolean;
 }
 
 function resolve(path: string, specifier: string): string {
@@ -75,7 +80,7 @@ function addTo(groups: Group[], path: string, origins: Map<string, string>): voi
   for (const [name, origin] of origins) group.origins.set(name, origin);
 }
 
-function groupsOf(files: ReadonlyMap<string, string>, entries: readonly string[]): Group[] {
+function groupsOf(files: ReadonlyMap<string, string>, entries: readonly string[], { wholeFolders }: JoinOptions): Group[] {
   const apart = new Set(entries);
   for (const [path, text] of files) {
     if (OTHER_LINK.test(text.replaceAll(IMPORT, ""))) apart.add(path);
@@ -86,7 +91,8 @@ function groupsOf(files: ReadonlyMap<string, string>, entries: readonly string[]
   const byReaders = new Map<string, Group[]>();
   for (const [path, text] of files) {
     if (apart.has(path)) continue;
-    const groups = getOrInsert(byReaders, `${dirname(path)} ${readers.get(path)}`, () => []);
+    const key = wholeFolders ? dirname(path) : `${dirname(path)} ${readers.get(path)}`;
+    const groups = getOrInsert(byReaders, key, () => []);
     addTo(groups, path, originsOf(path, text));
   }
   return [...byReaders.values()].flat();
@@ -108,10 +114,11 @@ function textOf({ paths, origins }: Group, files: ReadonlyMap<string, string>): 
 export function joinDeclarations(
   files: ReadonlyMap<string, string>,
   entries: readonly string[],
+  options: JoinOptions = {},
 ): Map<string, string> {
   const joined = new Map(files);
   const homes = new Map<string, string>();
-  for (const group of groupsOf(files, entries)) {
+  for (const group of groupsOf(files, entries, options)) {
     const [home, ...others] = group.paths;
     joined.set(home!, textOf(group, files));
     for (const path of others) {
