@@ -7,17 +7,8 @@
 import { resolve, toFileUrl } from "@std/path";
 import { formatTable } from "../_internal/cli/table.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
+import { childrenMicroseconds } from "./_children_time.ts";
 import { describeMean, measure, type Side, type Work } from "./_contests.ts";
-
-const TICK_MICROSECONDS = 10_000;
-/** The place of `cutime` among the fields after the program's name; `cstime` follows it. */
-const CHILDREN_FIELD = 13;
-
-/** The CPU time of the children that have ended. */
-function childrenMicroseconds(): number {
-  const fields = Deno.readTextFileSync("/proc/self/stat").split(") ")[1]!.split(" ").map(Number);
-  return (fields[CHILDREN_FIELD]! + fields[CHILDREN_FIELD + 1]!) * TICK_MICROSECONDS;
-}
 
 const groups = new Map<string, (Side & { name: string })[]>();
 Object.assign(Deno, {

@@ -56,7 +56,11 @@ function originsOf(path: string, text: string): Map<string, string> {
   const origins = new Map<string, string>();
   function visit(node: ts.Node): void {
     if (ts.isIdentifier(node)) origins.set(node.text, GLOBAL);
-    ts.forEachChild(node, visit);
+    // The name of a member or a parameter refers to nothing.
+    const isNamed = ts.isClassElement(node) || ts.isTypeElement(node) || ts.isParameter(node);
+    ts.forEachChild(node, (child) => {
+      if (!isNamed || child !== node.name || !ts.isIdentifier(child)) visit(child);
+    });
   }
   visit(ts.createSourceFile("file.d.ts", text, ts.ScriptTarget.Latest));
 

@@ -5,7 +5,7 @@
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
-import { join } from "@std/path";
+import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { BROWSER_FOLDER, deno, DENO_APP_FOLDER, listFiles, readConfig, ROOT } from "../_project.ts";
 import { hasSetup } from "../test/page_examples.ts";
@@ -42,11 +42,17 @@ async function checkTypes(): Promise<boolean> {
   return success;
 }
 
-/** A project that links a clone checks its source with Deno's default options, not with ours. */
+/**
+ * A project checks with Deno's default options, not with ours: the declarations if it links a clone,
+ * and the source if it uses the clone's import map.
+ */
 async function checkAsUser(): Promise<boolean> {
   using folder = temporaryFolder();
   const { name, exports } = readConfig();
-  const imports = Object.keys(exports).map((entry) => `import "${name}${entry.slice(1)}";\n`);
+  const imports = Object.entries(exports).flatMap(([entry, path]) => [
+    `import "${name}${entry.slice(1)}";\n`,
+    `import "${toFileUrl(join(ROOT, path))}";\n`,
+  ]);
   Deno.writeTextFileSync(join(folder.path, "main.ts"), imports.join(""));
 
   const links = std.length === 0 ? [ROOT] : [ROOT, join(ROOT, ".ci", "without_jsr")];
@@ -70,6 +76,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["fmt", () => deno(["fmt", "--check"])],
   ["lint", () => deno(["lint"], NO_REGISTRY)],
   ["check", checkTypes],
+  ["types", () => deno(["run", "-A", ...std, ".ci/build/linked_types.ts", "--check"])],
   ["default options", checkAsUser],
   ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
   ["doc", checkDocs],

@@ -457,8 +457,113 @@ export interface DenoKv {
 		}>;
 	};
 }
-import { type FileSystem } from "./_shared_2.d.ts";
-import { type StorageLock } from "./_shared_2.d.ts";
+/**
+ * An open file: reads are positioned, writes go to its end.
+ *
+ * @category File systems
+ */
+export interface StorageFile {
+	/** Reads up to `target.length` bytes from `position` on; gives the number read. */
+	read(target: Uint8Array, position: number): number;
+	/** Writes all the bytes at the end of the file. */
+	append(bytes: Uint8Array): void;
+	/** Returns once the contents are durable. */
+	sync(): void;
+	/** Resolves once what was written before the call is durable; the thread goes on meanwhile. */
+	syncLater(): Promise<void>;
+	/**
+	 * Cuts what was appended back to a size. A file system without it makes a database read-only
+	 * after a failed write, which is otherwise undone.
+	 */
+	truncate?(sizeBytes: number): void;
+	/** The size in bytes. */
+	size(): number;
+	/** Closes the file. */
+	close(): void;
+}
+/**
+ * The file operations of a store. Calls are synchronous: on Deno, one costs about 2 µs, and an
+ * asynchronous one about 50 µs.
+ *
+ * @category File systems
+ */
+export interface FileSystem {
+	/** Creates a directory and its parents. */
+	makeDirectory(path: string): void;
+	/** The names in a directory; empty where it does not exist. */
+	list(path: string): string[];
+	/** Creates an empty file, in place of one that exists, to append to. */
+	create(path: string): StorageFile;
+	/** Opens a file to read. */
+	open(path: string): StorageFile;
+	/** Opens a file that exists to append to. */
+	openToAppend(path: string): StorageFile;
+	/** Renames over a file that may exist. */
+	rename(from: string, to: string): void;
+	/** Gives a file a second name, or a durable copy where it cannot have one. */
+	link(from: string, to: string): void;
+	/** Removes a file. */
+	remove(path: string): void;
+	/** Removes an empty directory. */
+	removeDirectory(path: string): void;
+	/** Makes creations, renames and removals in a directory durable. */
+	syncDirectory(path: string): void;
+	/**
+	 * Takes the lock file. If it is already held, returns the holder's process id, or -1 if that is
+	 * unknown.
+	 */
+	lock(path: string): StorageLock | number;
+	/** Whether a worker that opens the same paths with `RealFileSystem` sees the same files. */
+	readonly shared?: boolean;
+}
+/**
+ * The machine's file system. Needs `--allow-read` and `--allow-write` for the database's directory.
+ * Its lock and LevelDB's exclude each other; the lock ends with its process. New directories have
+ * mode 0700 and new files 0600.
+ *
+ * @example
+ * ```ts
+ * import { Database, RealFileSystem } from "@groundwork/std/kv";
+ * import { assert } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * const db = await Database.open(folder, { fileSystem: new RealFileSystem() });
+ * await db.close();
+ * assert(new RealFileSystem().list(folder).includes("CURRENT"));
+ * await Deno.remove(folder, { recursive: true });
+ * ```
+ *
+ * @category File systems
+ */
+export declare class RealFileSystem implements FileSystem {
+	/** Workers see the same files. */
+	readonly shared: boolean;
+	/** Creates a directory and its parents, durably where it may read the directory above. */
+	makeDirectory(path: string): void;
+	/** The names in a directory; empty where it does not exist. */
+	list(path: string): string[];
+	/** Creates an empty file, in place of one that exists, to append to. */
+	create(path: string): StorageFile;
+	/** Opens a file to read. */
+	open(path: string): StorageFile;
+	/** Opens a file that exists to append to. */
+	openToAppend(path: string): StorageFile;
+	/** Renames over a file that may exist, whose mode is kept. */
+	rename(from: string, to: string): void;
+	/** Gives a file a second name, or a durable copy where it cannot have one. */
+	link(from: string, to: string): void;
+	/** Removes a file. */
+	remove(path: string): void;
+	/** Removes an empty directory. */
+	removeDirectory(path: string): void;
+	/** Makes creations, renames and removals in a directory durable. */
+	syncDirectory(path: string): void;
+	/**
+	 * Takes the lock file. If it is already held, returns the holder's process id, or -1 if that is
+	 * unknown.
+	 */
+	lock(path: string): StorageLock | number;
+}
 /** A file that holds less than the store has acknowledged. */
 export interface Loss {
 	/** The file's name within the folder. */
@@ -540,7 +645,17 @@ export declare class Inventory {
 	/** Closes the file. Nothing is recorded after that. */
 	close(): void;
 }
-import type { StorageFile } from "./_shared_2.d.ts";
+/**
+ * A held lock.
+ *
+ * @category File systems
+ */
+export interface StorageLock {
+	/** Releases the lock. */
+	release(): void;
+	/** Tells whether the locked file was deleted, moved or replaced, so that it keeps nobody out. */
+	isLost?(): boolean;
+}
 /**
  * How a call is made to fail: `"short"` writes half and then reports a full disk.
  *
@@ -1384,4 +1499,71 @@ export declare function readTraceContext(headers: {
  * @category Metrics, tracing and logs
  */
 export declare function writeTraceContext(headers: Pick<Headers, "set" | "delete">, { traceId, spanId, flags, traceState }: TraceContext): void;
+/**
+ * Options of a {@linkcode Tracer}.
+ *
+ * @category Metrics, tracing and logs
+ */
+export interface TracerOptions {
+	/**
+	 * Takes sampled spans. Without one, they go to OpenTelemetry's tracer provider if the program has
+	 * registered one, and ids are propagated and logged in any case.
+	 *
+	 * @default {OpenTelemetry's provider, if one is registered}
+	 */
+	exporter?: SpanExporter;
+	/**
+	 * The share of new traces that are sampled, from 0 to 1, or a function that decides by the name of
+	 * the root span. A span with a parent follows its parent.
+	 *
+	 * @default {1}
+	 */
+	sample?: number | ((name: string) => boolean);
+}
+/**
+ * Options of one span.
+ *
+ * @category Metrics, tracing and logs
+ */
+export interface SpanOptions {
+	/** Its role; `"internal"` by default. */
+	kind?: SpanKind;
+	/** Its first attributes. @default {none} */
+	attributes?: Attributes;
+	/** The parent span; `null` starts a new trace. @default {the active span} */
+	parent?: TraceContext | null;
+}
+/**
+ * Starts spans, and decides which traces are sampled.
+ *
+ * @example
+ * ```ts
+ * import { App, type FinishedSpan, trace, Tracer } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const spans: FinishedSpan[] = [];
+ * const tracer = new Tracer({ exporter: { export: (span) => spans.push(span) } });
+ * const app = new App().use(trace(tracer));
+ * app.get("/users/:id", async (c) => c.text(await tracer.run("load user", () => "Ada")));
+ *
+ * await app.request("/users/7");
+ * assertEquals(spans.map(({ name }) => name), ["load user", "GET /users/:id"]);
+ * assertEquals(spans[0]!.parentSpanId, spans[1]!.spanId);
+ * ```
+ *
+ * @category Metrics, tracing and logs
+ */
+export declare class Tracer {
+	#private;
+	/**
+	 * Makes a tracer.
+	 *
+	 * @throws {RangeError} If `sample` is neither a function nor a number from 0 to 1.
+	 */
+	constructor(options?: TracerOptions);
+	/** Starts a span that the caller ends. It does not become the active span. */
+	startSpan(name: string, options?: SpanOptions): Span;
+	/** Runs `work` in a new active span, which ends when it settles and fails if it throws. */
+	run<Result>(name: string, work: (span: Span) => Result | Promise<Result>, options?: SpanOptions): Promise<Result>;
+}
 export {};

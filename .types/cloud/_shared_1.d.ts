@@ -626,8 +626,8 @@ export declare class Sequential extends Layer {
 	/** Applies the steps. */
 	forward(input: Tensor): Tensor;
 }
-import type { Hit } from "../servers/elasticsearch/_shared_1.d.ts";
-import type { SearchRequest } from "../servers/elasticsearch/_shared_1.d.ts";
+import { Hit } from "../servers/elasticsearch/_shared_1.d.ts";
+import { SearchRequest } from "../servers/elasticsearch/_shared_1.d.ts";
 /** A query with the documents that answer it. */
 export interface JudgedQuery {
 	/** The words that were searched for. */
@@ -1321,7 +1321,7 @@ export declare const PLATFORM_LIMITS: {
 	/** Events that are kept. */
 	readonly events: 1000;
 };
-import { type Log } from "../_internal/_shared_1.d.ts";
+import { Log } from "../_internal/_shared_1.d.ts";
 /** Options of {@linkcode Platform.start}. */
 export interface PlatformOptions {
 	/** The number of nodes. [default: 1] */
@@ -2102,6 +2102,91 @@ export interface BrokerSettings {
 	/** The broker's limits by name, such as `maxMessageBytes`. */
 	limits?: Readonly<Record<string, number>>;
 }
+/** Options of {@linkcode brokerService}. */
+export interface BrokerServiceOptions extends BrokerSettings {
+	/** AMQP's port, which must be free; without it 5672, or the next free one. 0 for any. */
+	port?: number;
+	/** Kafka's port, likewise; without it 9092, or any if `port` is 0. */
+	kafkaPort?: number;
+	/** That of RabbitMQ's management API, likewise; without it 15672, or any if `port` is 0. */
+	managementPort?: number;
+}
+/**
+ * A service with a message broker for the clients of RabbitMQ and Kafka, in the folder `broker` of the
+ * data folder. If the stack has a password, clients log in with it as `admin`.
+ */
+export declare function brokerService(options?: BrokerServiceOptions): Service;
+import { App } from "../web/app.d.ts";
+/** Options of {@linkcode webConsole}. */
+export interface WebConsoleOptions {
+	/** Port that must be free; without it 8000, or the next free one. 0 for any. */
+	port?: number;
+}
+/**
+ * The service that shows the stack in a browser: an overview at `/`, and the pages of all services.
+ *
+ * Its page at `/` streams states, rates, latencies and requests over server-sent events
+ * (`/events`); `/api/status` has the same as JSON once. {@linkcode Access} says who may use it.
+ */
+export declare function webConsole(options?: WebConsoleOptions): Service;
+/**
+ * The console as an application of its own, without a server: what {@linkcode webConsole} serves.
+ *
+ * @throws {TypeError} when two services have pages at one path.
+ */
+export declare function createConsoleApp(context: ServiceContext): App;
+/** Options of {@linkcode containersService}. */
+export interface ContainersServiceOptions {
+	/** The containers' data folder. [default: `$GROUNDWORK_CONTAINER_DATA`, or `containers` in the stack's] */
+	data?: string;
+}
+/** A page of the console that lists containers with their logs and usage. It has no port, and only reads. */
+export declare function containersService(options?: ContainersServiceOptions): Service;
+/**
+ * A page of the console that runs one crawl at a time, of up to 2,000 URLs, and keeps the last result
+ * in memory. Whoever may use the console can make it fetch any host that the stack can reach.
+ */
+export declare function crawlService(): Service;
+/** Ports of {@linkcode defaultServices}; each that is left out has a default that may move. */
+export interface DefaultServicesOptions {
+	/** Port of the console. */
+	port?: number | undefined;
+	/** Port of the file host. */
+	filesPort?: number | undefined;
+	/** Port of the Redis server. */
+	redisPort?: number | undefined;
+	/** Port of gRPC and the registry; where another port is 0 and this is left out, any. */
+	grpcPort?: number | undefined;
+	/** Port of etcd's API; where another port is 0 and this is left out, any. */
+	etcdPort?: number | undefined;
+	/** Port of the SQL engine; where another port is 0 and this is left out, any. */
+	postgresPort?: number | undefined;
+	/** Port of Prometheus; where another port is 0 and this is left out, any. */
+	prometheusPort?: number | undefined;
+	/** Port of the search service; where another port is 0 and this is left out, any. */
+	elasticsearchPort?: number | undefined;
+	/** Port of the log server; where another port is 0 and this is left out, any. */
+	lokiPort?: number | undefined;
+	/** Port for `Deno.openKv()`; 4512 or the next free one unless given. */
+	denokvPort?: number | undefined;
+	/** The broker's port for AMQP; where another port is 0 and this is left out, any. */
+	rabbitmqPort?: number | undefined;
+	/** The broker's port for Kafka; where that for AMQP is any and this is left out, any. */
+	kafkaPort?: number | undefined;
+	/** The broker's port for RabbitMQ's management API, likewise. */
+	managementPort?: number | undefined;
+	/** The mail catcher's port for SMTP; where another port is 0 and this is left out, any. */
+	mailPort?: number | undefined;
+	/** The port of its inbox; where that for SMTP is any and this is left out, any. */
+	inboxPort?: number | undefined;
+	/** Port of S3; where another port is 0 and this is left out, any. */
+	s3Port?: number | undefined;
+}
+/**
+ * The services of a plain `start`, with sample data and all in the calling thread, in the order in which
+ * they start. {@linkcode loadServices} loads only some, and gives the busy ones threads.
+ */
+export declare function defaultServices(options?: DefaultServicesOptions): Service[];
 /** Options of `shardedService()`. */
 export interface ShardedServiceOptions {
 	/** Port that must be free; without it 4512, or the next free one. 0 for any. */
@@ -2109,6 +2194,12 @@ export interface ShardedServiceOptions {
 	/** The access token. A stack's own password overrides it. */
 	password?: string;
 }
+/**
+ * A service with a sharded store of four nodes, in the folder `sharded` of the data folder, and a page
+ * in the console. Its port leads to a node that runs. The access token is the stack's password, or
+ * `groundwork` without one.
+ */
+export declare function shardedService(options?: ShardedServiceOptions): Service;
 /** The settings of Elasticsearch, in a stack and in tests. A stack creates the contents at its first start. */
 export interface ElasticsearchSettings {
 	/** The password, with any user name. A stack's own password overrides it. */
@@ -2129,7 +2220,40 @@ export interface ElasticsearchSettings {
 	/** Lets web pages in: the settings after `http.cors.`, such as `allow-origin`. By default they are refused. */
 	cors?: Readonly<Record<string, string | number | boolean>>;
 }
-import { type EtcdLimits } from "../servers/etcd/mod.d.ts";
+import { PageIndex } from "../servers/elasticsearch/_shared_1.d.ts";
+import { PageOutcome } from "../servers/elasticsearch/_shared_1.d.ts";
+import { CrawlOptions } from "../web/_shared_1.d.ts";
+import { CrawlResult } from "../web/_shared_1.d.ts";
+/** Options of {@linkcode indexSite}: those of the crawler that choose and fetch pages. */
+export type IndexSiteOptions = Omit<CrawlOptions, "onHtml" | "statePath">;
+/** The result of {@linkcode indexSite}. */
+export interface IndexSiteResult extends Pick<CrawlResult, "status" | "errors" | "skipped"> {
+	/** The number of pages with each outcome, and of those that were removed. */
+	readonly pages: Readonly<Record<PageOutcome | "removed", number>>;
+}
+/**
+ * Crawls a site into an index, or brings the index up to date.
+ *
+ * A page is removed when it answers 404 or 410, or robots.txt disallows it. The pages that an earlier
+ * crawl from the same URL added, and that this one did not reach, are removed too, unless this one was
+ * cut short or met a failure that may pass.
+ *
+ * @throws {TypeError} If the URL is not an HTTP URL, or an option is unknown or malformed.
+ * @throws {SearchError} If the index cannot be written.
+ */
+export declare function indexSite(url: string | URL, index: PageIndex, options?: IndexSiteOptions): Promise<IndexSiteResult>;
+/** Options of {@linkcode searchService}. */
+export interface SearchServiceOptions extends ElasticsearchSettings {
+	/** Port that must be free; without it 9200, or the next free one. 0 for any. */
+	port?: number;
+}
+/**
+ * A service with Elasticsearch's HTTP API on a port, and a page in the console that searches its indexes
+ * and the manual. It keeps the indexes in the folder `search` of the data folder. Clients give the stack's
+ * password with any user name.
+ */
+export declare function searchService(options?: SearchServiceOptions): Service;
+import { EtcdLimits } from "../servers/etcd/_shared_1.d.ts";
 /** Options of `raftService()`. */
 export interface RaftServiceOptions {
 	/** A version of etcd to insist on. There is only one, so any other is an error. */
@@ -2147,7 +2271,63 @@ export interface RaftServiceOptions {
 		ageMs: number;
 	};
 }
-import type { Service } from "./_shared_30.d.ts";
+/**
+ * A service that runs a replicated store of three nodes, with etcd's API on one port. Clients give the stack's
+ * password with any user name. Its page in the console shows the nodes, and stops and partitions them.
+ */
+export declare function raftService(options?: RaftServiceOptions): Service;
+/** Options of {@linkcode fileHost}. */
+export interface FileHostOptions {
+	/** Port that must be free; without it 8001, or the next free one. 0 for any. */
+	port?: number;
+}
+/**
+ * A service that serves the folder `files` of the data folder, which it makes: over HTTP with
+ * listings, ranges and conditional requests, and as a page of the console.
+ */
+export declare function fileHost(options?: FileHostOptions): Service;
+/** Options of {@linkcode gitService}. */
+export interface GitServiceOptions {
+	/**
+	 * Whether a push to a repository that is not there makes it.
+	 *
+	 * @default {true}
+	 */
+	create?: boolean;
+}
+/**
+ * A service that hosts Git repositories, kept in the folder `git` of the data folder, under `/git/`
+ * of the console's port, and shows them on a page of the console. A push to a repository that is not
+ * there makes it. Beyond loopback, it takes pushes only if the stack has a password.
+ */
+export declare function gitService(options?: GitServiceOptions): Service;
+/** Options of {@linkcode rpcService}. */
+export interface RpcServiceOptions {
+	/** Port that must be free; without it 50051, or the next free one. 0 for any. */
+	port?: number;
+}
+/**
+ * A service that speaks gRPC, with health, reflection and a chat, and keeps a registry of where services
+ * run: below `/services` of the same port, with the stack's own services in it. Its page in the console
+ * shows both, and calls any method.
+ */
+export declare function rpcService(options?: RpcServiceOptions): Service;
+/** Options of {@linkcode kvService}. */
+export interface KvServiceOptions {
+	/**
+	 * Whether a new store gets a few sample entries.
+	 *
+	 * @default {true}
+	 */
+	samples?: boolean;
+}
+/**
+ * A service that opens a key-value store in the folder `kv` of the data folder, with a few entries to
+ * begin with, and as a page of the console. While it runs, no other program can write to the store.
+ */
+export declare function kvService(options?: KvServiceOptions): Service;
+/** A page of the console that compares the rate limiters on simulated traffic. It has no port. */
+export declare function limiterService(): Service;
 /** The settings of one service, as in the configuration file. */
 export interface ServiceSettings extends BrokerSettings, ElasticsearchSettings, S3Settings {
 	/** A port that must be free; 0 for any. */
@@ -2229,6 +2409,12 @@ export interface LogsServiceOptions {
 	 */
 	shipStack?: boolean;
 }
+/**
+ * A service with the log server's API on a port, and a page in the console. It stores the stack's own
+ * log and what agents send, in the folder `logs` of the data folder. Clients give the stack's password
+ * with any user name, or as a bearer token.
+ */
+export declare function logsService(options?: LogsServiceOptions): Service;
 /** The settings of the mail catcher, in a stack and in tests. */
 export interface MailSettings {
 	/** The port of the inbox and the HTTP APIs, which must be free. */
@@ -2258,7 +2444,38 @@ export interface MailSettings {
 	/** The server's limits by name, such as `maxMessageBytes`. */
 	limits?: Readonly<Record<string, number>>;
 }
-import type { ServerTls } from "../_internal/_shared_1.d.ts";
+/** Options of {@linkcode mailService}. */
+export interface MailServiceOptions extends MailSettings {
+	/** SMTP's port, which must be free; without it 1025, or the next free one. 0 for any. */
+	port?: number;
+}
+/**
+ * A service that takes mail by SMTP and keeps it in the folder `mail` of the data folder. Its second
+ * port, 8025, has the inbox and the HTTP APIs. Both take the stack's password with any user name.
+ */
+export declare function mailService(options?: MailServiceOptions): Service;
+/** Options of {@linkcode platformService}. */
+export interface PlatformServiceOptions {
+	/** A node's data folder. [default: `$GROUNDWORK_PLATFORM_DATA`, or `platform` in the stack's] */
+	data?: string;
+}
+/** A page of the console that lists the applications of a platform's cluster. It has no port, and only reads. */
+export declare function platformService(options?: PlatformServiceOptions): Service;
+/**
+ * A service that reads JSON and runs Monkey programs for the console's playground. Programs run in a
+ * thread of their own, at most 250 ms on an engine, and reach neither files nor network; a thread
+ * that has not answered after 30 seconds is ended. Where threads cannot be started, programs run in
+ * the stack's own thread with the same limits.
+ */
+export declare function playgroundService(): Service;
+/** The language of a request from the page. */
+export type PlaygroundKind = "json" | "monkey";
+/** The thread is busy with too much, or was ended. */
+export declare class PlaygroundError extends Error {
+	/** Always `"PlaygroundError"`. */
+	readonly name = "PlaygroundError";
+}
+import { ServerTls } from "../_internal/_shared_1.d.ts";
 /** The settings of PostgreSQL, in a stack and in tests. */
 export interface PostgresSettings {
 	/** The name of the superuser, like `POSTGRES_USER`; `postgres` by default. */
@@ -2307,6 +2524,21 @@ export interface PostgresSettings {
 	/** SQL files, or folders of numbered ones, that run after `initScripts`, each as one transaction. */
 	init?: readonly string[];
 }
+/** Options of {@linkcode sqlService}. */
+export interface SqlServiceOptions extends PostgresSettings {
+	/** Port that must be free; without it 5432, or the next free one. 0 for any. */
+	port?: number;
+	/** Databases that are created at each start if they are missing. */
+	databases?: readonly string[];
+	/** SQL files, or folders of them, that run at the first start in the first of `databases`. */
+	init?: readonly string[];
+}
+/**
+ * A service that runs the PostgreSQL-compatible engine in the folder `sql` of the data folder, and as a
+ * page of the console. The superuser has the stack's password. In a stack without one it has that of the
+ * options, and the engine listens on 127.0.0.1 only.
+ */
+export declare function sqlService(options?: SqlServiceOptions): Service;
 /** Options of `prometheusService()`. */
 export interface PrometheusServiceOptions {
 	/** A version of Prometheus to insist on. There is only one, so any other is an error. */
@@ -2340,6 +2572,20 @@ export interface PrometheusServiceOptions {
 	 */
 	scrapeStack?: boolean;
 }
+/**
+ * A service with Prometheus' HTTP API on a port, and a page in the console. It keeps its samples in the
+ * folder `prometheus` of the data folder. Clients give the stack's password with any user name, or as a
+ * bearer token.
+ */
+export declare function prometheusService(options?: PrometheusServiceOptions): Service;
+import { ReverseProxy } from "../web/_shared_1.d.ts";
+/**
+ * A service that shows a proxy's upstreams, their health and their ejections in the console.
+ *
+ * @param proxy A running proxy, which stays the caller's to serve and to close. Without one, the page has
+ * its own before three sample servers in this process, which can be slowed, broken and stopped.
+ */
+export declare function proxyService(proxy?: ReverseProxy): Service;
 /** The settings of Redis, in a stack and in tests. */
 export interface RedisSettings {
 	/** The flags of redis-server, such as `["--maxmemory", "64mb"]`. They override `config`. */
@@ -2355,6 +2601,18 @@ export interface RedisSettings {
 	/** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
 	init?: readonly string[];
 }
+/** Options of {@linkcode redisService}. */
+export interface RedisServiceOptions extends RedisSettings {
+	/** Port that must be free; without it 6379, or the next free one. 0 for any. */
+	port?: number;
+	/** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
+	init?: readonly string[];
+}
+/**
+ * A service that runs the Redis-compatible server, with an append-only file in the folder `redis` of
+ * the data folder, and as a page of the console.
+ */
+export declare function redisService(options?: RedisServiceOptions): Service;
 /** The settings of S3, in a stack and in tests. */
 export interface S3Settings {
 	/**
@@ -2381,7 +2639,30 @@ export interface S3Settings {
 	/** The answer to creating a bucket that exists: Amazon's `accept`, or MinIO's `refuse`. Default: the flavor's. */
 	existingBucket?: "accept" | "refuse";
 }
-import type { Middleware } from "../web/_shared_2.d.ts";
+/** Options of {@linkcode s3Service}. */
+export interface S3ServiceOptions extends S3Settings {
+	/** Port that must be free; without it 9010, or the next free one. 0 for any. */
+	port?: number;
+}
+/**
+ * A service with the API of Amazon S3 on a port, and a page in the console. Its objects are in the
+ * folder `s3` of the data folder. The secret access key is the stack's password, if it has one.
+ */
+export declare function s3Service(options?: S3ServiceOptions): Service;
+/** Options of {@linkcode ormService}. */
+export interface OrmServiceOptions {
+	/** Whether a new database gets sample tables; true by default. */
+	samples?: boolean;
+	/** SQL files, or folders of them, that run at the first start. */
+	init?: readonly string[];
+}
+/**
+ * A service that keeps a SQLite database in the folder `orm` of the data folder, with a few rows to
+ * begin with, and as a page of the console: tables, rows, and a box for statements. Other programs
+ * may use the file meanwhile.
+ */
+export declare function ormService(options?: OrmServiceOptions): Service;
+import { Middleware } from "../web/_shared_1.d.ts";
 /** Options of {@linkcode Access}. */
 export interface AccessOptions {
 	/**
@@ -2448,6 +2729,149 @@ export declare class Access {
 	 */
 	authenticate(authorization: string | null | undefined): string | undefined;
 }
+/** An archive that cannot be made or restored; the message says why. */
+export declare class BackupError extends Error {
+	/** Always `"BackupError"`. */
+	readonly name = "BackupError";
+}
+/** A summary of a restored archive. */
+export interface RestoreReport {
+	/** The services that it has data of. */
+	readonly services: readonly string[];
+	/** Files in it. */
+	readonly files: number;
+	/** Their size in all. */
+	readonly sizeBytes: number;
+	/** When the backup was taken. */
+	readonly createdAt: Date;
+	/** The entries of the data folder that the backup did not take, such as `platform`. */
+	readonly leftOut?: readonly string[];
+}
+/**
+ * Everything that services keep, as a tar archive; they go on working meanwhile. Each service's data is
+ * that of one moment after the call, so every write that was acknowledged before it is there.
+ *
+ * What has to be copied is gathered in the data folder first, which needs room for the databases.
+ *
+ * @param leftOut Entries of the data folder that the caller knows to be missing, for the manifest.
+ * @throws {BackupError} If a service cannot be copied.
+ */
+export declare function createBackup(services: readonly Pick<Service, "name" | "displayName" | "backup">[], dataDir: string, leftOut?: readonly string[]): Promise<ReadableStream<Uint8Array<ArrayBuffer>>>;
+/**
+ * Writes what an archive holds into a data folder that is new or empty, and compares every file with
+ * its sum. Reads archives that gzip has compressed, too.
+ *
+ * @throws {BackupError} If the folder is not empty, or the archive is damaged, cut off or none. What was
+ * written is removed then.
+ */
+export declare function restoreBackup(source: ReadableStream<Uint8Array>, dataDir: string): Promise<RestoreReport>;
+import { Metrics } from "../web/_shared_1.d.ts";
+/** A request that was answered. */
+export interface RequestRecord {
+	/** Counts up from 1. */
+	readonly sequence: number;
+	/** When it was answered, in epoch milliseconds. */
+	readonly timeMs: number;
+	/** The service that answered. */
+	readonly service: string;
+	/** The method. */
+	readonly method: string;
+	/** The raw path without the query, cut to 200 characters. */
+	readonly path: string;
+	/** The status. */
+	readonly status: number;
+	/** Time until the answer's head was ready, in milliseconds. */
+	readonly durationMs: number;
+}
+/** One second. */
+export interface SecondSummary {
+	/** Requests and commands answered. */
+	readonly requests: number;
+	/** Answers of status 500 and above. */
+	readonly errors: number;
+	/** Median latency in milliseconds; undefined when there were no requests. */
+	readonly p50: number | undefined;
+	/** 90th percentile. */
+	readonly p90: number | undefined;
+	/** 99th percentile. */
+	readonly p99: number | undefined;
+}
+/** A summary of the measurements so far. */
+export interface MetricsSummary {
+	/** Requests and commands since the start. */
+	readonly totalRequests: number;
+	/** Answers of status 500 and above since the start. */
+	readonly totalErrors: number;
+	/** The last full second, and percentiles over the whole window. */
+	readonly window: SecondSummary;
+	/** Requests each second over the window, on average. */
+	readonly requestsPerSecond: number;
+}
+/** Options of {@linkcode RequestMetrics}. */
+export interface RequestMetricsOptions {
+	/**
+	 * Seconds that are kept.
+	 *
+	 * @default {60}
+	 */
+	windowSeconds?: number;
+	/**
+	 * Requests that are kept.
+	 *
+	 * @default {100}
+	 */
+	recentLimit?: number;
+	/** A monotonic clock in milliseconds; `performance.now` unless given. */
+	now?: () => number;
+}
+/**
+ * Measures HTTP requests: as middleware of an `App`, or by {@linkcode RequestMetrics.record}.
+ *
+ * Memory is bounded: a histogram of 200 buckets for each second of the window, and the last requests.
+ * Recording is O(1).
+ *
+ * @example
+ * ```ts
+ * import { RequestMetrics } from "@groundwork/std/cloud";
+ * import { App } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const metrics = new RequestMetrics();
+ * const app = new App();
+ * app.use(metrics.middleware("shop"));
+ * app.get("/", (c) => c.text("hello"));
+ * await app.request("/");
+ * assertEquals(metrics.summary().totalRequests, 1);
+ * assertEquals(metrics.recent()[0]?.path, "/");
+ * ```
+ */
+export declare class RequestMetrics {
+	#private;
+	/** The registry that `/metrics` exports. Services may register metrics of their own in it. */
+	readonly registry: Metrics;
+	/** Starts measuring. */
+	constructor(options?: RequestMetricsOptions);
+	/** Seconds that are kept. */
+	get windowSeconds(): number;
+	/** Full seconds since the start. */
+	get uptimeSeconds(): number;
+	/** The number of the last request. */
+	get sequence(): number;
+	/** Counts a request that was answered now. */
+	record(request: Omit<RequestRecord, "sequence" | "timeMs">): void;
+	/** Counts a request in the registry only: the stack has caused it, so it is not traffic. */
+	recordOwn(request: Omit<RequestRecord, "sequence" | "timeMs">): void;
+	/** Counts commands of a protocol other than HTTP. They add to rates and totals, not to latencies. */
+	countCommands(service: string, count: number): void;
+	/** Middleware that records each request as answered by `service`. */
+	middleware(service: string): Middleware;
+	/** The requests after number `sequence` that are still kept, oldest first. */
+	recent(sequence?: number): RequestRecord[];
+	/** The last `count` full seconds, oldest first; seconds before the start are empty. */
+	series(count?: number): SecondSummary[];
+	/** Totals, and the window as one. */
+	summary(): MetricsSummary;
+}
 /** How a service chooses its port. */
 export interface PortChoice {
 	/** A name for the port, unique in the stack. */
@@ -2486,6 +2910,316 @@ export declare class PortMemory {
 	 */
 	claim<Server>(choice: PortChoice, listen: (port: number) => Server | Promise<Server>, portOf: (server: Server) => number, problemOf: (error: unknown) => PortProblem | undefined): Promise<Server>;
 }
+import { Context } from "../web/_shared_1.d.ts";
+import { RouteHandler } from "../web/_shared_1.d.ts";
+import { MetricSnapshot } from "../web/_shared_1.d.ts";
+import { LogEntry } from "./_shared_2.d.ts";
+/** Where a service is in its life. */
+export type ServiceState = "stopped" | "starting" | "running" | "stopping" | "failed";
+/** A way to reach a service. */
+export interface Endpoint {
+	/** What it is: `"HTTP"`, `"Redis protocol"`. */
+	readonly label: string;
+	/** Its address: `http://127.0.0.1:8001/`. */
+	readonly url: string;
+	/** The address with the user, and with the password unless that is a secret, if clients need them. */
+	readonly loginUrl?: string;
+	/** A command line that talks to it. */
+	readonly command?: string;
+	/** A short hint on its use, if there is no command line. */
+	readonly hint?: string;
+	/** Whether short lists leave it out. */
+	readonly isDetail?: boolean;
+}
+/** The context that a service receives when it starts. */
+export interface ServiceContext {
+	/** Address to listen on. */
+	readonly hostname: string;
+	/** Folder for everything that is kept; each service takes a folder of its own in it. */
+	readonly dataDir: string;
+	/** Folder for the service's named snapshots; by default `snapshots/NAME` in `dataDir`. */
+	readonly snapshotDir?: string;
+	/**
+	 * The data that its snapshots belong to, if `snapshotDir` also has those of other data.
+	 *
+	 * @ignore
+	 */
+	readonly snapshotScope?: {
+		/** The folder whose bin takes deleted snapshots; by default `dataDir`. */
+		readonly root: string;
+		readonly project?: string | undefined;
+		/** A snapshot belongs to the data with which it shares one of these texts. The first is shown. */
+		readonly marks?: readonly string[] | undefined;
+		/** The other projects in `root` whose snapshots a list names. */
+		readonly formerProjects?: readonly string[] | undefined;
+	} | undefined;
+	/** Aborted when the stack begins to stop. */
+	readonly signal: AbortSignal;
+	/** All services of the stack, in the order in which they start. */
+	readonly services: readonly Service[];
+	/** Where HTTP services report their requests to. */
+	readonly metrics: RequestMetrics;
+	/**
+	 * Who may talk to a service. One that serves HTTP puts its middleware around all routes, one with a
+	 * protocol of its own asks for its password.
+	 */
+	readonly access?: Access;
+	/** Ports that the services had before; {@linkcode PortMemory.claim} chooses one. */
+	readonly ports?: PortMemory;
+	/** Takes an entry for the log. */
+	readonly record?: (entry: LogEntry) => void;
+	/**
+	 * Takes whole lines that the original server would write to standard error. Only a container has it, and they
+	 * go to that container's log alone.
+	 */
+	readonly print?: (text: string) => void;
+	/** Hears that a client has shut the server down. Only a container has it, which then may exit. */
+	readonly onShutdown?: () => void;
+	/** Hears that a snapshot has replaced the server's data, and perhaps its login. */
+	readonly onRestore?: () => void;
+	/**
+	 * Is given the path of Redis' snapshot at the start, and whenever the server may have written it. Only a
+	 * container has it, which shows the file at its data path.
+	 */
+	readonly followSnapshot?: ((path: string) => void) | undefined;
+	/**
+	 * Hands each entry of the log to a function, until the result is disposed of. It begins with the first
+	 * 1,000 entries that nobody has followed, such as those of services that started earlier.
+	 */
+	readonly followLog?: (follow: (entry: LogEntry) => void) => Disposable;
+	/** Whether the stack can do its work. */
+	readonly health?: () => HealthReport;
+	/** Stops a service by its name until it is started again this way, or starts it. */
+	readonly control?: (name: string, action: "start" | "stop") => Promise<void>;
+	/** Collects the figures of `/metrics`, but for those whose `stats()` have a cost. */
+	readonly collectMetrics?: () => Promise<MetricSnapshot[]>;
+	/** Memory that this service may fill with what it keeps, by its {@linkcode Service.memoryShare}. */
+	readonly memoryBytes?: number;
+	/** Whether somebody has chosen that memory, so that it overrides what the service has kept. */
+	readonly isMemoryChosen?: boolean;
+	/** How long all services together may take to stop, in milliseconds. */
+	readonly stopTimeoutMs?: number;
+	/** Tells the operator something, in one line. */
+	readonly log: (line: string) => void;
+}
+/** The result of {@linkcode ServiceContext.health}. */
+export interface HealthReport {
+	/** Whether every service runs and can do its work. */
+	readonly ok: boolean;
+	/** The services, in the order in which they start. */
+	readonly services: readonly ServiceHealth[];
+}
+/** One service of a {@linkcode HealthReport}. */
+export interface ServiceHealth {
+	/** The service's name. */
+	readonly name: string;
+	/** Where it is in its life. */
+	readonly state: ServiceState;
+	/** Why it cannot do its work, if it cannot. */
+	readonly problem?: string;
+}
+/**
+ * A part of the stack.
+ *
+ * The stack watches `state`: a service that is `"failed"` is started again, after a second at first and
+ * half a minute at last. What is optional here is used where it is there.
+ *
+ * An HTTP service that is built on `serviceApp()` inherits the stack's password, checks of names
+ * and origins, request ids, log and metrics. A service with another protocol must ask for
+ * `context.access.password`, and must end a connection that begins with `POST` or `Host:`, so that
+ * web pages cannot reach it. `context.ports.claim()` gives it a port that the data folder keeps.
+ */
+export interface Service {
+	/** A short name, unique in the stack. Its folder, JSON and metrics have it. */
+	readonly name: string;
+	/** Its name in commands, messages and the log, such as `"postgres"` for `"sql"`; `name` unless given. */
+	readonly displayName?: string;
+	/** The name that people know it by, such as `"PostgreSQL"`; `name` unless given. */
+	readonly title?: string;
+	/** Whether it only demonstrates a module. Such services are shown apart from the others. */
+	readonly isDemo?: boolean;
+	/** One sentence: what it is for. */
+	readonly description: string;
+	/** Where it is in its life. Kept by the service; `"failed"` is for one that died by itself. */
+	readonly state: ServiceState;
+	/** How it is reached; empty unless it runs. */
+	readonly endpoints: readonly Endpoint[];
+	/** Its page in the console. */
+	readonly page?: ConsolePage;
+	/**
+	 * Starts, and resolves when it can be used. When it rejects it holds nothing: no port, no file.
+	 */
+	start(context: ServiceContext): Promise<void>;
+	/**
+	 * Finishes what runs, lets go of everything, and resolves. `signal` is aborted at the deadline:
+	 * from then on what still runs is to be cut off. Stopping what does not run does nothing.
+	 */
+	stop(signal: AbortSignal): Promise<void>;
+	/** How much of the stack's memory it needs for what it keeps, in relation to the others' shares. */
+	readonly memoryShare?: number;
+	/** Resolves when the service can do its work, rejects with the reason otherwise. Called often. */
+	check?(): Promise<void>;
+	/**
+	 * Figures of this moment, by names like `connections`, for `/metrics`. One whose name ends in
+	 * `_refused` counts what a limit has turned away: the log tells when it grows. That frequent look
+	 * passes `"limits"`, so that figures with a cost can be left out.
+	 */
+	stats?(purpose?: "limits"): Readonly<Record<string, number>> | Promise<Readonly<Record<string, number>>>;
+	/**
+	 * Writes all that the service keeps, as it is at one moment, into a folder that is empty: in the form
+	 * in which `start` finds it in the data folder. Work goes on meanwhile. A copy for a `"fork"`, which
+	 * starts at once, may also have state that a restart loses.
+	 */
+	backup?(folder: string, purpose?: "fork"): Promise<void>;
+	/** Reads all that the service keeps; rejects when something is damaged. */
+	verify?(): Promise<void>;
+	/** Whether its clients need a secret at present. A console without a password then takes one. */
+	needsLogin?(): Promise<boolean>;
+}
+/** A page of the console. */
+export interface ConsolePage {
+	/** Where it is: a slash and a name, `"/files"`. */
+	readonly path: string;
+	/** What the navigation calls it. */
+	readonly title: string;
+	/** The heading under which the navigation lists it, such as `"Databases"`. */
+	readonly group?: string;
+	/** Its sign in the navigation: an SVG path in a box of 24 by 24, drawn as a line. */
+	readonly icon?: string;
+	/** Whether the requests below its path are those of clients, as Git's are, and count as traffic. */
+	readonly servesClients?: boolean;
+	/** Registers its template, assets and routes. Called once for each start of the console. */
+	mount(console: ConsoleMount): void;
+}
+/** The console as a page sees it. */
+export interface ConsoleMount {
+	/** What the stack runs on. */
+	readonly context: ServiceContext;
+	/** Where the page is. It is not the page's own path if a second server of its kind has it. */
+	readonly path: string;
+	/** Registers a GET route below the page's path: `"/"` is the page itself. */
+	get(pattern: string, handler: RouteHandler): void;
+	/**
+	 * Registers a POST route below the page's path. Requests of other origins are refused, and bodies of
+	 * more than `maxBodyBytes`, which is 262,144 by default.
+	 */
+	post(pattern: string, handler: RouteHandler, options?: {
+		maxBodyBytes?: number;
+	}): void;
+	/**
+	 * Registers a route for every method below the page's path, for a protocol of its own: the handler
+	 * gets the request as it came, without a limit on its body. Requests of other origins are refused.
+	 */
+	handle(pattern: string, handler: (request: Request, c: Context) => Response | Promise<Response>): void;
+	/** Sets the page's template: what stands inside the shared layout. */
+	template(text: string): void;
+	/** Answers with the template run on `data`, in the layout. */
+	render(c: Context, data: unknown, options?: RenderOptions): Response;
+	/**
+	 * Serves a text of the page's own as a file, and returns its URL. It may be kept by browsers for
+	 * ever: the URL changes with the text.
+	 */
+	asset(name: string, text: string): string;
+}
+/** Options of {@linkcode ConsoleMount.render}. */
+export interface RenderOptions {
+	/** Status of the answer; 200 unless given. */
+	readonly status?: number;
+	/** Title of the document; the page's unless given. */
+	readonly title?: string;
+	/** URLs of scripts, from {@linkcode ConsoleMount.asset}; loaded as modules. */
+	readonly scripts?: readonly string[];
+	/** URLs of style sheets, from {@linkcode ConsoleMount.asset}. */
+	readonly styles?: readonly string[];
+}
+/** The parts of a context that {@linkcode serviceApp} uses. Without `metrics`, no request is counted or logged. */
+export type ServiceAppContext = Pick<ServiceContext, "hostname" | "access" | "record" | "log"> & Partial<ServiceContext>;
+/** Options of {@linkcode serviceApp}. */
+export interface ServiceAppOptions {
+	/** Middleware that sees every response, those that refuse a request too. */
+	readonly around?: Middleware;
+	/** Whether requests for a path are the pages' own doing, which is neither counted nor logged. */
+	readonly isQuiet?: (path: string) => boolean;
+	/**
+	 * Returns the service whose traffic a request is, or undefined if it is the stack's own: such a
+	 * request is logged and in `/metrics`, but not on the overview. By default all are this service's.
+	 */
+	readonly trafficOf?: (path: string) => string | undefined;
+	/** Registers routes that everybody may ask without the password. */
+	readonly beforePassword?: (app: App) => void;
+}
+/**
+ * An application for a service that serves HTTP, on a port of its own: requests get an id, are counted
+ * and logged, errors are logged with the id, and {@linkcode Access} decides who may come in.
+ *
+ * @example
+ * ```ts
+ * import { RequestMetrics, serviceApp } from "@groundwork/std/cloud";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const context = {
+ *   hostname: "127.0.0.1",
+ *   dataDir: "data",
+ *   signal: new AbortController().signal,
+ *   services: [],
+ *   metrics: new RequestMetrics(),
+ *   log: () => {},
+ * };
+ * const app = serviceApp(context, "clock");
+ * app.get("/", (c) => c.text("12:00"));
+ * assertEquals(await (await app.request("/")).text(), "12:00");
+ * assertEquals(context.metrics.recent()[0]?.service, "clock");
+ * ```
+ */
+export declare function serviceApp(context: ServiceAppContext, service: string, options?: ServiceAppOptions): App;
+/** Returns the context of a service with a password of its own, which that of the stack overrides. */
+export declare function withPassword<Given extends ServiceAppContext = ServiceContext>(context: Given, password: string | undefined): Given;
+/** The parts of a service that the stack shows and plans with before its code is loaded. */
+export interface ServiceOutline extends Pick<Service, "name" | "displayName" | "description" | "title" | "isDemo" | "memoryShare"> {
+	/** Its entry in the console's navigation, if it has a page. */
+	readonly page?: Omit<ConsolePage, "mount">;
+	/** Whether it has a `backup()` method. */
+	readonly keepsData?: boolean;
+}
+/**
+ * How a service waits to be loaded. Clients that connect while it loads are relayed, so the service
+ * sees this machine as their address. A client that connects in the instant when the port changes
+ * hands has to try again.
+ */
+export interface FirstUse {
+	/** The port that it claims. The stack holds it until the first client connects. */
+	readonly port?: PortChoice;
+	/** The port of a second protocol, held in the same way. */
+	readonly secondPort?: PortChoice;
+	/** That of a third. */
+	readonly thirdPort?: PortChoice;
+	/** Returns its endpoints, loaded or not. The ports are those that the stack has claimed for it. */
+	endpoints?(context: ServiceContext, port: number | undefined, secondPort: number | undefined, thirdPort?: number): readonly Endpoint[];
+	/** Returns whether it has work that needs no client, such as data to expire. It then loads at once. */
+	hasWork?(context: ServiceContext): boolean;
+}
+/** Options of {@linkcode threadService}. */
+export interface ThreadServiceOptions extends ServiceOutline {
+	/** The module that has the service. */
+	readonly module: URL | string;
+	/** The name of the exported function that returns the service. */
+	readonly factory: string;
+	/** The argument of that function. It is copied as by `structuredClone()`. */
+	readonly options?: unknown;
+	/** Defers loading to the first connection, visit of its page or backup. */
+	readonly firstUse?: FirstUse;
+}
+/**
+ * Runs a service in a thread of its own, so that its synchronous work delays no other service. If it
+ * fills its heap or leaves an error unhandled, only that thread ends, and the stack starts it again.
+ *
+ * Its page, log entries, traffic, ports, checks and backups work as in the stack's thread. Its context
+ * has no `health`, its `services` are read-only copies, and `/metrics` exports its `stats()` but not
+ * the registry of its `metrics`.
+ *
+ * @throws {TypeError} If an option is missing, unknown or of the wrong type.
+ */
+export declare function threadService(options: ThreadServiceOptions): Service;
 /** The options of every service. */
 export interface ServiceOptions {
 	/**
@@ -2496,14 +3230,8 @@ export interface ServiceOptions {
 	/** A port that must be free, for tests that expect one. By default any free one, as for every fork. */
 	port?: number;
 }
-import type { MailOptions } from "./_shared_35.d.ts";
-import { type BrokerOptions } from "./_shared_34.d.ts";
-import { type ConfigOptions } from "./_shared_34.d.ts";
-import { type ElasticsearchOptions } from "./_shared_34.d.ts";
-import { type PasswordOptions } from "./_shared_34.d.ts";
-import { type PostgresOptions } from "./_shared_34.d.ts";
-import { type RedisOptions } from "./_shared_34.d.ts";
-import { type S3Options } from "./_shared_34.d.ts";
+import { PostgresOptions } from "./testing/postgres.d.ts";
+import { RedisOptions } from "./testing/redis.d.ts";
 /** The services that {@linkcode globalSetup} starts, by name or alias; at least one, or `docker`. */
 export interface GlobalSetupOptions {
 	/**
@@ -2594,6 +3322,79 @@ export declare function globalSetup(options: GlobalSetupOptions): () => Promise<
  * @throws {TestServiceError} With code `not_started` if there is none.
  */
 export declare function sharedService(name: ServiceName | (string & Record<never, never>)): TestService;
+/** Options of {@linkcode startBroker}. */
+export interface BrokerOptions extends ServiceOptions, BrokerSettings {
+}
+/** Options of {@linkcode startElasticsearch}. */
+export interface ElasticsearchOptions extends ServiceOptions, ElasticsearchSettings {
+}
+/** Options of {@linkcode startS3}. */
+export interface S3Options extends ServiceOptions, S3Settings {
+}
+/** Options of {@linkcode startPrometheus} and {@linkcode startLogs}. */
+export interface ConfigOptions extends ServiceOptions {
+	/** The path of a `prometheus.yml`, or of Loki's configuration file. */
+	config?: string | URL;
+	/** A version to insist on. Each server has only one, so any other is an error. */
+	version?: string | number;
+}
+/** Options of {@linkcode startEtcd} and {@linkcode startDenoKv}. */
+export interface PasswordOptions extends ServiceOptions {
+	/** The password of etcd's user `root`, or Deno KV's access token. */
+	password?: string;
+	/** A version of etcd to insist on. There is only one, so any other is an error. */
+	version?: string | number;
+}
+/**
+ * Starts an etcd-compatible server in memory, on a free port and a thread of its own. It does not keep
+ * the process alive.
+ */
+export declare function startEtcd(options?: PasswordOptions): Promise<TestService>;
+/**
+ * Starts a Prometheus-compatible server in memory, on a free port and a thread of its own. It takes
+ * remote write and text import, scrapes only what `config` names, and does not keep the process alive.
+ */
+export declare function startPrometheus(options?: ConfigOptions): Promise<TestService>;
+/**
+ * Starts a server for `Deno.openKv(url)` in memory, on a free port and a thread of its own. Its access
+ * token is in `env`. It does not keep the process alive.
+ */
+export declare function startDenoKv(options?: PasswordOptions): Promise<TestService>;
+/**
+ * Starts a log server in memory, on a free port and a thread of its own. Shippers take it for Loki or
+ * Elasticsearch, and `LogClient` searches it. It does not keep the process alive.
+ */
+export declare function startLogs(options?: ConfigOptions): Promise<TestService>;
+/**
+ * Starts a message broker in memory, on a thread of its own. One free port serves the clients of both
+ * RabbitMQ and Kafka, and RabbitMQ's management API. It does not keep the process alive.
+ */
+export declare function startBroker(options?: BrokerOptions): Promise<TestService>;
+/**
+ * Starts an Elasticsearch-compatible server in memory, on a free port and a thread of its own. It does
+ * not keep the process alive.
+ */
+export declare function startElasticsearch(options?: ElasticsearchOptions): Promise<TestService>;
+/**
+ * Starts an S3-compatible server in memory, on a free port and a thread of its own. Its `env` has the
+ * endpoint and the credentials under the names that AWS's SDKs read. It does not keep the process alive.
+ */
+export declare function startS3(options?: S3Options): Promise<TestService>;
+/** Options of {@linkcode startMail}. */
+export interface MailOptions extends ServiceOptions, MailSettings {
+}
+/**
+ * Starts a mail catcher in memory, on two free ports and a thread of its own. It never sends mail
+ * on, and does not keep the process alive.
+ */
+export declare function startMail(options?: MailOptions): Promise<TestMail>;
+/**
+ * Returns the mail catcher that {@linkcode sharedService} finds, with its inbox.
+ *
+ * @param name Its name in a Compose file that has several.
+ * @throws {TestServiceError} With code `not_started` if there is none.
+ */
+export declare function sharedMail(name?: string): TestMail;
 /** A mailbox of a header field. */
 export interface MailAddress {
 	/** The display name; empty if there is none. */

@@ -737,6 +737,72 @@ export interface MergeFileResult {
  */
 export declare function mergeFile(base: Uint8Array, ours: Uint8Array, theirs: Uint8Array, options?: MergeFileOptions): MergeFileResult;
 /**
+ * Merges two trees that come from a base (`undefined`: from nothing). Equal subtrees are skipped,
+ * so the cost depends on the size of the changes. Writes the trees and blobs of the result.
+ *
+ * @throws {GitError} "not_found" or "corrupt" when an object is not there or is damaged, "limit"
+ * when trees nest deeper than 1,024.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   fromByteString,
+ *   MemoryRepository,
+ *   mergeTrees,
+ *   readTree,
+ * } from "@groundwork/std/git/plumbing";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const [ours, theirs] = ["a.txt", "b.txt"];
+ * const repository = MemoryRepository.init();
+ * const treeOf = (path: string) => {
+ *   repository.add(path, fromByteString(path));
+ *   const tree = repository.writeTree();
+ *   repository.remove(path);
+ *   return tree;
+ * };
+ *
+ * const { tree } = mergeTrees(repository.objects, undefined, treeOf(ours), treeOf(theirs));
+ * assertEquals(readTree(repository.objects, tree).map(({ name }) => name), [ours, theirs]);
+ * ```
+ *
+ * @category Diffs and merges
+ */
+export declare function mergeTrees(store: ObjectStore, baseTree: ObjectId | undefined, oursTree: ObjectId, theirsTree: ObjectId, options?: MergeTreesOptions): MergeTreesResult;
+/**
+ * Merges two commits; several merge bases are merged into a virtual one first, conflicts included.
+ *
+ * @throws {GitError} As {@linkcode mergeTrees}.
+ *
+ * @example
+ * ```ts
+ * import { MemoryRepository, mergeCommits } from "@groundwork/std/git/plumbing";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const bytes = (text: string) => new TextEncoder().encode(text);
+ * const author = "Ada <ada@example.com> 1700000000 +0000";
+ * const repository = MemoryRepository.init();
+ * repository.add("a.txt", bytes("1\n2\n3\n4\n"));
+ * repository.commit({ author, message: "first\n" });
+ * repository.switchTo("side");
+ * repository.add("a.txt", bytes("1\n2\n3\nfour\n"));
+ * const theirs = repository.commit({ author, message: "theirs\n" });
+ * repository.switchTo("master");
+ * repository.add("a.txt", bytes("1\n2\n3\n5\n"));
+ * const ours = repository.commit({ author, message: "ours\n" });
+ *
+ * const merged = mergeCommits(repository.objects, ours, theirs);
+ * assertEquals(merged.clean, false);
+ * assertEquals(merged.messages.map(({ text }) => text), [
+ *   "Auto-merging a.txt",
+ *   "CONFLICT (content): Merge conflict in a.txt",
+ * ]);
+ * ```
+ *
+ * @category Diffs and merges
+ */
+export declare function mergeCommits(store: ObjectStore, ours: ObjectId, theirs: ObjectId, options?: MergeTreesOptions, bases?: readonly ObjectId[]): MergeTreesResult;
+/**
  * One version of a path.
  *
  * @category Diffs and merges
@@ -1116,7 +1182,7 @@ export interface WhitespaceRule {
 	tabWidth: number;
 }
 import { CodedError } from "../_internal/_shared_1.d.ts";
-import { type ErrorKind } from "../_internal/_shared_1.d.ts";
+import { ErrorKind } from "../_internal/_shared_1.d.ts";
 /**
  * The kind of failure, as a stable code for programs:
  *
@@ -1304,6 +1370,1162 @@ export interface CloneOptions extends TransportOptions {
  * @category Remotes
  */
 export declare function cloneRepository(url: string, directory: string, options?: CloneOptions): Promise<Repository>;
+/**
+ * Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}.
+ *
+ * @category The class Git
+ */
+export interface GitOptions {
+	/**
+	 * Settings that win over all files, such as `{ "user.name": "Ada" }`. They are not stored.
+	 *
+	 * @default {none}
+	 */
+	config?: Readonly<Record<string, ConfigValue>>;
+	/**
+	 * The environment of commands and hooks. Default: this process's, without `GIT_DIR` and the like.
+	 */
+	env?: Readonly<Record<string, string>>;
+	/** Whether hooks run. Default true. */
+	hooks?: boolean;
+}
+/**
+ * The result of an operation that can stop at conflicts, such as a merge.
+ *
+ * @category The class Git
+ */
+export interface Integration {
+	/** Where `HEAD`, or the branch that was named, is now. After a `dryRun`, where it would be. */
+	head: ObjectId;
+	/**
+	 * The paths in conflict; empty when it is finished. In a working tree, resolve and stage them before
+	 * {@linkcode Git.continue}.
+	 */
+	conflicts: string[];
+}
+/**
+ * A changed file, as {@linkcode Git.status} reports it.
+ *
+ * @category Start here
+ */
+export interface GitStatusEntry extends StatusEntry {
+	/** The path as text, not as a byte string. */
+	readonly path: string;
+}
+/**
+ * A repository whose methods take and return ordinary strings. They run the same code as
+ * `groundwork git`, so settings, hooks, reflogs, submodules and LFS behave the same way. Calls on
+ * one instance run in order, except that reads pass a write that waits for a lock which is over a
+ * second old. No editor or prompt opens, and nothing needs closing.
+ *
+ * Packs and commits that were read stay in a bounded cache, which all instances share. Each call
+ * notices what other processes have changed, and no file stays open between calls.
+ *
+ * A long `log()`, `blame()` or `readFiles()` lets later calls start, which do not change its result.
+ *
+ * Methods reject with {@linkcode GitError}, whose message is Git's.
+ *
+ * On Deno, local work needs `--allow-read` and `--allow-write`, which may be limited to the
+ * repository's folder. Settings files outside that list are not read. The other permissions are optional:
+ *
+ * - `--allow-env` for the user's settings. Without it, pass `user.name` and `user.email` in
+ *   `config`.
+ * - `--allow-net` for remotes.
+ * - `--allow-run` for hooks, filters, signatures, credential helpers and SSH.
+ * - `--allow-sys` for the `safe.directory` check, which is otherwise skipped.
+ *
+ * A method that needs a file which Deno denies rejects with Deno's `NotCapable`. Do not hide tracked
+ * files with `--ignore-read`: they then look deleted.
+ *
+ * In a partial clone, the methods fetch missing objects inside your process. So does `run()` for
+ * `clone`, `archive`, `blame`, `cat-file`, `diff`, `grep`, `log` and `show`. Other commands start a
+ * child `deno`. That fails in a bundled or compiled application, and when the HTTP host runs in the
+ * same thread.
+ *
+ * The lower-level API has `Repository`, `MemoryRepository`, functions such as `blame()`, and all of
+ * `git/plumbing`. They run no hooks, ignore the user's settings and return byte strings.
+ *
+ * @example
+ * ```ts
+ * import { Git } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+ * const git = await Git.init(await Deno.makeTempDir(), { config });
+ * await Deno.writeTextFile(`${git.directory}/grüße.txt`, "hello\n");
+ * await git.stage(["."]);
+ * await git.commit("Greet");
+ * assertEquals(await git.readTextFile("HEAD", "grüße.txt"), "hello\n");
+ * await Deno.remove(git.directory, { recursive: true });
+ * ```
+ *
+ * @category Start here
+ */
+export declare class Git {
+	#private;
+	/** The top of the worktree, or the directory of a bare repository. */
+	readonly directory: string;
+	private constructor();
+	/**
+	 * Opens the repository at a directory.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const { directory } = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+	 * const git = await Git.open(directory);
+	 * assertEquals(await git.currentBranch(), "main");
+	 * ```
+	 */
+	static open(directory: string, options?: GitOptions): Promise<Git>;
+	/**
+	 * Creates a repository. An existing repository keeps its history and its current branch.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+	 * assertEquals(await git.currentBranch(), "main");
+	 * ```
+	 */
+	static init(directory: string, options?: GitOptions & {
+		/** Creates no working tree. @default {false} */
+		bare?: boolean;
+		/** The name of the first branch. @default {`init.defaultBranch`, or else `"master"`} */
+		initialBranch?: string;
+	}): Promise<Git>;
+	/**
+	 * Clones a repository; `submodules` clones those too.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * const copy = await Git.clone(git.directory, await Deno.makeTempDir(), { config });
+	 * assertEquals(await copy.branches(), ["main"]);
+	 * ```
+	 */
+	static clone(url: string, directory: string, options?: GitOptions & GitTransferOptions & {
+		/** Creates no working tree. @default {false} */
+		bare?: boolean;
+		/** The branch to check out. @default {the remote's `HEAD`} */
+		branch?: string;
+		/** The number of commits of a shallow clone. @default {the whole history} */
+		depth?: number;
+		/** Also clones the submodules. @default {false} */
+		submodules?: boolean;
+	}): Promise<Git>;
+	/**
+	 * Runs any command, such as `["diff", "--stat"]`, and returns its output as UTF-8 text. Options are
+	 * not filtered. For binary output, use {@linkcode Git.runBytes}.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+	 * assertEquals(await git.run(["symbolic-ref", "HEAD"]), "refs/heads/main\n");
+	 * ```
+	 */
+	run(args: readonly string[], input?: string | Uint8Array): Promise<string>;
+	/** Runs any command, such as `["archive", "HEAD"]`, with bytes as its input and output. */
+	runBytes(args: readonly string[], input?: Uint8Array): Promise<Uint8Array>;
+	/**
+	 * Returns the id of a revision, such as `main` or `HEAD~1`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * const id = await git.commit("Next", { allowEmpty: true });
+	 * assertEquals(await git.resolve("main"), id);
+	 * ```
+	 */
+	resolve(revision: string): Promise<ObjectId>;
+	/**
+	 * The paths that differ between `HEAD`, the index and the worktree.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * assertEquals(await git.status(), [
+	 *   { path: "a.txt", staged: undefined, unstaged: "untracked", conflicted: false },
+	 * ]);
+	 * ```
+	 */
+	status(options?: StatusOptions): Promise<GitStatusEntry[]>;
+	/**
+	 * Stages new, changed and deleted files at or below paths; `force` includes ignored ones.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["."]);
+	 * assertEquals((await git.status())[0]?.staged, "added");
+	 * ```
+	 */
+	stage(paths: readonly string[], options?: {
+		/** Also stages ignored files, and conflicted files that still have their markers. @default {false} */
+		force?: boolean;
+	}): Promise<void>;
+	/**
+	 * Takes the changes of paths out of the index, and leaves the files as they are.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * await git.stage(["a.txt"]);
+	 * await git.unstage(["a.txt"]);
+	 * assertEquals((await git.status())[0]?.unstaged, "modified");
+	 * ```
+	 */
+	unstage(paths: readonly string[]): Promise<void>;
+	/**
+	 * Removes paths from the index and, unless `cached`, from the worktree. Pass `force` to remove
+	 * files with uncommitted changes.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await git.remove(["a.txt"]);
+	 * assertEquals((await git.status())[0]?.staged, "deleted");
+	 * ```
+	 */
+	remove(paths: readonly string[], options?: {
+		/** Keeps the files in the working tree. @default {false} */
+		cached?: boolean;
+		/** Also removes files with uncommitted changes. @default {false} */
+		force?: boolean;
+	}): Promise<void>;
+	/**
+	 * Overwrites files with their content in the index, or in the revision `source`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * await git.restore(["a.txt"]);
+	 * assertEquals(await git.status(), []);
+	 * ```
+	 */
+	restore(paths: readonly string[], options?: {
+		/** The revision to take the files from. @default {the index} */
+		source?: string;
+	}): Promise<void>;
+	/**
+	 * Commits the index, or with `all` every tracked change. With `paths` it commits only those
+	 * tracked or staged files, as they are in the worktree, and leaves the rest staged: use that when
+	 * several callers share a worktree. `author` is `Name <mail>`, and `date` is the author's date.
+	 * With `amend`, a message that is `undefined` keeps the old one. A conflicted file that still has
+	 * its markers is refused, with the code `conflict`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * const id = await git.commit("Edit", { all: true });
+	 * assertEquals(await git.readTextFile(id, "a.txt"), "two");
+	 * ```
+	 */
+	commit(message: string | undefined, options?: {
+		/** Also commits the unstaged changes of tracked files. @default {false} */
+		all?: boolean;
+		/** Replaces the last commit. @default {false} */
+		amend?: boolean;
+		/** Commits even if nothing has changed. @default {false} */
+		allowEmpty?: boolean;
+		/**
+		 * The author, as `Name <mail>`.
+		 *
+		 * @default {the configured user; with `amend`, the old author}
+		 */
+		author?: string;
+		/** The author's date. @default {now; with `amend`, the old date} */
+		date?: Date;
+		/** The only files to commit. @default {all that is staged} */
+		paths?: readonly string[];
+		/** Signs the commit. @default {the setting `commit.gpgSign`} */
+		sign?: boolean;
+	}): Promise<ObjectId>;
+	/**
+	 * Commits files to a branch without a working tree, as in a bare repository, and returns the
+	 * commit's id. `files` has the content of each path, `null` to delete the file, or a
+	 * {@linkcode FileUpdate} to rename it or to set its kind. Contents are stored as they are at the
+	 * time of the call: no filter and no hook of `commit` runs.
+	 *
+	 * Concurrent commits are kept, even those of other processes: if the branch has moved, the commit
+	 * is made on top of theirs. The later version of a file wins, unless you pass `base`.
+	 *
+	 * @throws {GitError} With the code `conflict` if a file has changed since `base`, or has the name
+	 * of a folder or a submodule; `unsafe` for a path such as `../a`; `usage` for a branch that is
+	 * checked out; `not_found` or `exists` for a rename from a missing file or onto another; `locked`
+	 * if the branch stays locked; or with the reason `nothing_to_commit`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * const base = await git.commitFiles("Start", { "pages/home.md": "Hello", "old.md": "" });
+	 *
+	 * await git.commitFiles("Edit", { "pages/home.md": "Welcome", "old.md": null }, { base });
+	 * assertEquals(await git.readTextFile("HEAD", "pages/home.md"), "Welcome");
+	 * ```
+	 */
+	commitFiles(message: string, files: Readonly<Record<string, string | Uint8Array | FileUpdate | null>>, options?: CommitFilesOptions): Promise<ObjectId>;
+	/** Commits contents and deletions only. This is the overload that `Parameters` reads. */
+	commitFiles(message: string, files: Readonly<Record<string, string | Uint8Array | null>>, options?: CommitFilesOptions): Promise<ObjectId>;
+	/**
+	 * Commits files as {@linkcode Git.commitFiles} does, and merges them with whatever has been
+	 * committed since `base`. Its own renames are those that `renamedFrom` states. If the changes
+	 * overlap, both change a binary file, or a file has been deleted, replaced or renamed, nothing is
+	 * committed and the result has the conflicts. With `followRenames`, an edit follows its file.
+	 *
+	 * @throws {GitError} As {@linkcode Git.commitFiles}, except for files that have changed since `base`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * const base = await git.commitFiles("Start", { "a.txt": "1\n2\n3\n" });
+	 *
+	 * await git.commitEdit("Top", { "a.txt": "one\n2\n3\n" }, { base });
+	 * const { head } = await git.commitEdit("Bottom", { "a.txt": "1\n2\nthree\n" }, { base });
+	 * assertEquals(await git.readTextFile(head, "a.txt"), "one\n2\nthree\n");
+	 * ```
+	 */
+	commitEdit(message: string, files: Readonly<Record<string, string | Uint8Array | FileUpdate | null>>, options: CommitEditOptions): Promise<EditResult>;
+	/**
+	 * Lists a folder of a revision, in Git's order; nothing before the first commit.
+	 *
+	 * @throws {GitError} With the code `not_found` for an unknown revision or folder.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * await git.commitFiles("Start", { "pages/home.md": "Hello" });
+	 *
+	 * const [entry] = await git.listTree("HEAD");
+	 * assertEquals([entry?.path, entry?.type], ["pages", "folder"]);
+	 * assertEquals((await git.listTree("HEAD", { recursive: true }))[0]?.path, "pages/home.md");
+	 * ```
+	 */
+	listTree(revision?: string, options?: ListTreeOptions): Promise<ListedEntry[]>;
+	/**
+	 * Lists the files that a commit changes, or that differ between `from` and it. All files of a
+	 * first commit are added, and a merge is compared with its first parent. `A...B` has the changes
+	 * of `B` since it left `A`. The zero id stands for no files.
+	 *
+	 * @throws {GitError} With the code `not_found` for an unknown revision.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * const first = await git.commitFiles("Start", { "a.txt": "one" });
+	 * await git.commitFiles("Edit", { "a.txt": "two" });
+	 *
+	 * assertEquals(await git.changedFiles(first), [{ path: "a.txt", change: "added" }]);
+	 * const changes = await git.changedFiles("HEAD", { from: first });
+	 * assertEquals(changes, [{ path: "a.txt", change: "modified" }]);
+	 * ```
+	 */
+	changedFiles(revision?: string, options?: ChangedFilesOptions): Promise<ChangedFile[]>;
+	/**
+	 * The commits of a revision or range, newest first; none before the first commit.
+	 * Other work runs during a long search. With `paths`, the commit-graph's changed-path filters make
+	 * it much faster.
+	 *
+	 * An end of `A..B` that is the zero id, or an id that a shallow clone lacks, stands for no commits.
+	 * Write `A^{commit}..B` to demand that `A` is there. Any other unknown id is `not_found`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * const [commit] = await git.log("main", { limit: 1 });
+	 * assertEquals([commit?.message, commit?.author.name], ["Start\n", "Ada"]);
+	 * ```
+	 */
+	log(revision?: string, options?: GitLogOptions): Promise<LoggedCommit[]>;
+	/**
+	 * Returns the lines of a file as UTF-8 text, each with the commit that last changed it. Renames are
+	 * followed. Other work runs during a long search.
+	 *
+	 * @throws {GitError} With the code `not_found` for an unknown revision or file.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * await git.commitFiles("Start", { "Café.md": "Tea\n" });
+	 * await git.commitFiles("Add cake", { "Café.md": "Tea\nCake\n" });
+	 *
+	 * const lines = await git.blame("HEAD", "Café.md");
+	 * assertEquals(lines.map(({ text, commit }) => [text, commit.message]), [
+	 *   ["Tea", "Start\n"],
+	 *   ["Cake", "Add cake\n"],
+	 * ]);
+	 * ```
+	 */
+	blame(revision: string, path: string, options?: GitBlameOptions): Promise<BlamedLine[]>;
+	/**
+	 * Reads all files of a revision into memory, or those at and below `paths`, and returns their
+	 * bytes by path, in Git's order. Paths that the revision lacks and submodules are left out. This
+	 * is much faster than a {@linkcode Git.readFile} for each, and other work runs meanwhile.
+	 *
+	 * @throws {GitError} With the code `not_found` for an unknown revision, or `encoding` for a file
+	 * whose name is not UTF-8.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * await git.commitFiles("Start", { "pages/home.md": "Hello", "logo.svg": "<svg/>" });
+	 *
+	 * const files = await git.readFiles("HEAD", { paths: ["pages", "absent.md"] });
+	 * assertEquals(files, new Map([["pages/home.md", new TextEncoder().encode("Hello")]]));
+	 * ```
+	 */
+	readFiles(revision?: string, options?: ReadFilesOptions): Promise<Map<string, Uint8Array>>;
+	/**
+	 * The changes as a patch that `git apply` takes: from the index to the working tree, unless `from` and
+	 * `to` name revisions in their place. With `staged`, from `HEAD` or `from` to the index. With `commit`,
+	 * the changes of that commit. A file whose lines are not UTF-8 gets a binary patch.
+	 *
+	 * @throws {GitError} With the code `usage` for `to` without `from`, or with `staged`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * assertEquals((await git.diff({ from: "HEAD" })).includes("\n+two\n"), true);
+	 * ```
+	 */
+	diff(options?: GitDiffOptions): Promise<string>;
+	/** Returns the patch of {@linkcode Git.diff} as bytes, with a file's lines in its own encoding. */
+	diffBytes(options?: GitDiffOptions): Promise<Uint8Array>;
+	/**
+	 * The bytes of a file as a revision stores them.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config });
+	 * await Deno.writeFile(`${git.directory}/logo.png`, new Uint8Array([137, 80]));
+	 * await git.stage(["logo.png"]);
+	 * await git.commit("Add the logo");
+	 *
+	 * assertEquals(await git.readFile("HEAD", "logo.png"), new Uint8Array([137, 80]));
+	 * ```
+	 */
+	readFile(revision: string, path: string): Promise<Uint8Array>;
+	/**
+	 * Reads a file of a revision as UTF-8 text. Saving that text gives the same bytes.
+	 *
+	 * @throws {GitError} With the code `encoding` if the file is not UTF-8.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * assertEquals(await git.readTextFile("main", "a.txt"), "one");
+	 * ```
+	 */
+	readTextFile(revision: string, path: string, options?: {
+		/** Keeps a byte order mark at the start of the text. @default {true} */
+		keepByteOrderMark?: boolean;
+	}): Promise<string>;
+	/**
+	 * Returns the bytes of a file, or `undefined` if the revision has no file at that path.
+	 *
+	 * @throws {GitError} With the code `not_found` for an unknown revision.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * await git.commitFiles("Start", { "a.bin": Uint8Array.of(0) });
+	 *
+	 * assertEquals(await git.findFile("HEAD", "a.bin"), Uint8Array.of(0));
+	 * assertEquals(await git.findFile("HEAD", "b.bin"), undefined);
+	 * ```
+	 */
+	findFile(revision: string, path: string): Promise<Uint8Array | undefined>;
+	/**
+	 * Returns the file of {@linkcode Git.findFile} as text, decoded as by {@linkcode Git.readTextFile}.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * await git.commitFiles("Start", { "home.md": "Welcome" });
+	 *
+	 * assertEquals(await git.findTextFile("HEAD", "home.md"), "Welcome");
+	 * assertEquals(await git.findTextFile("HEAD", "news.md"), undefined);
+	 * ```
+	 */
+	findTextFile(revision: string, path: string, options?: {
+		/** Keeps a byte order mark at the start of the text. @default {true} */
+		keepByteOrderMark?: boolean;
+	}): Promise<string | undefined>;
+	/**
+	 * The branch that is checked out; `undefined` when `HEAD` is detached.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+	 * assertEquals(await git.currentBranch(), "main");
+	 * ```
+	 */
+	currentBranch(): Promise<string | undefined>;
+	/**
+	 * The names of the local branches.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * assertEquals(await git.branches(), ["main"]);
+	 * ```
+	 */
+	branches(): Promise<string[]>;
+	/**
+	 * Makes a branch at `start` (default `HEAD`), or deletes it.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * await git.branch("side");
+	 * assertEquals(await git.branches(), ["main", "side"]);
+	 * ```
+	 */
+	branch(name: string, options?: {
+		/** The revision at which the branch starts. @default {"HEAD"} */
+		start?: string;
+		/** Deletes the branch. @default {false} */
+		delete?: boolean;
+		/** Moves an existing branch, or deletes an unmerged one. @default {false} */
+		force?: boolean;
+	}): Promise<void>;
+	/**
+	 * The names of the tags.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * await git.tag("v1");
+	 * assertEquals(await git.tags(), ["v1"]);
+	 * ```
+	 */
+	tags(): Promise<string[]>;
+	/**
+	 * Makes a tag at `target` (default `HEAD`), an annotated one with `message`; or deletes it.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * await git.tag("v1", { message: "First release" });
+	 * assertEquals(await git.tags(), ["v1"]);
+	 * ```
+	 */
+	tag(name: string, options?: {
+		/** The revision to tag. @default {"HEAD"} */
+		target?: string;
+		/** The message of an annotated tag. @default {a lightweight tag} */
+		message?: string;
+		/** Deletes the tag. @default {false} */
+		delete?: boolean;
+		/** Replaces an existing tag. @default {false} */
+		force?: boolean;
+	}): Promise<void>;
+	/**
+	 * Switches to a branch or commit. If the branch exists only on a remote, a local branch is
+	 * created from it. Without `force`, it overwrites no local change and no untracked or ignored file.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * await git.checkout("side", { create: true });
+	 * assertEquals(await git.currentBranch(), "side");
+	 * ```
+	 */
+	checkout(revision: string, options?: {
+		/** Creates the branch at `HEAD`. @default {false} */
+		create?: boolean;
+		/** Discards local changes. @default {false} */
+		force?: boolean;
+	}): Promise<void>;
+	/**
+	 * Moves the current branch to a revision. `mode` says whether the index and the working tree
+	 * follow.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * await git.commit("Mistake", { allowEmpty: true });
+	 * await git.reset("HEAD~1", "soft");
+	 * assertEquals((await git.log()).length, 1);
+	 * ```
+	 */
+	reset(revision: string, mode?: "soft" | "mixed" | "hard" | "keep"): Promise<void>;
+	/**
+	 * Merges a revision into the current branch. A fast-forward makes no commit, and so has no `message`.
+	 * `squash` only stages the changes, which {@linkcode Git.continue} commits with `message`.
+	 *
+	 * In a bare repository, or for a `branch` that is not checked out, conflicts change nothing, and no
+	 * hook of `merge` runs. There, `squash` commits at once. Other writers are handled as by {@linkcode Git.commitFiles}.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await git.checkout("side", { create: true });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * const id = await git.commit("Edit", { all: true });
+	 * await git.checkout("main");
+	 * assertEquals(await git.merge("side"), { head: id, conflicts: [] });
+	 * ```
+	 */
+	merge(revision: string, options?: {
+		/** The merge commit's message. @default {a message that names the revision} */
+		message?: string;
+		/**
+		 * Never fast-forwards, so that the history shows the merge as a commit with two parents.
+		 *
+		 * @default {the setting `merge.ff`, or else `false`}
+		 */
+		noFastForward?: boolean;
+		/**
+		 * Fails unless a fast-forward is possible.
+		 *
+		 * @default {the setting `merge.ff`, or else `false`}
+		 */
+		fastForwardOnly?: boolean;
+		/** Stages the changes without committing them. @default {false} */
+		squash?: boolean;
+		/** The branch to write, which need not be checked out. @default {the current branch} */
+		branch?: string;
+		/** The author of a new commit, as `Name <mail>`. @default {the configured user} */
+		author?: string;
+		/** The committer of a new commit, as `Name <mail>`. @default {the configured user} */
+		committer?: string;
+		/** The date of a new commit's committer and author, recorded in UTC. @default {now} */
+		committerDate?: Date;
+		/**
+		 * Makes the commit and returns it as `head`, but changes no branch and no file. To publish it,
+		 * merge it with `fastForwardOnly`.
+		 *
+		 * @default {false}
+		 */
+		dryRun?: boolean;
+	}): Promise<Integration>;
+	/**
+	 * Returns the newest commit that two revisions share, or `undefined` if they share no history.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+	 * const base = await git.commitFiles("Start", { "a.txt": "one" });
+	 * await git.commitFiles("Edit", { "a.txt": "two" });
+	 * await git.commitFiles("Draft", { "b.txt": "new" }, { branch: "draft", base });
+	 *
+	 * assertEquals(await git.mergeBase("HEAD", "draft"), base);
+	 * ```
+	 */
+	mergeBase(first: string, second: string): Promise<ObjectId | undefined>;
+	/**
+	 * Replays the commits that `upstream` lacks on top of it, or of `onto`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await git.checkout("side", { create: true });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * const id = await git.commit("Edit", { all: true });
+	 * await git.checkout("main");
+	 * assertEquals(await git.rebase("side"), { head: id, conflicts: [] });
+	 * ```
+	 */
+	rebase(upstream: string, options?: {
+		/** The new base. @default {`upstream`} */
+		onto?: string;
+		/**
+		 * Stashes local changes first, and applies them afterwards.
+		 *
+		 * @default {the setting `rebase.autoStash`, or else `false`}
+		 */
+		autostash?: boolean;
+	}): Promise<Integration>;
+	/**
+	 * Applies a commit or a range; `mainline` is the parent that a merge is compared with.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await git.checkout("side", { create: true });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * const id = await git.commit("Edit", { all: true });
+	 * await git.checkout("main");
+	 * await git.cherryPick(id);
+	 * assertEquals(await git.readTextFile("main", "a.txt"), "two");
+	 * ```
+	 */
+	cherryPick(revision: string, options?: {
+		/** The parent to compare with, counted from 1. @default {required for a merge commit} */
+		mainline?: number;
+	}): Promise<Integration>;
+	/**
+	 * Undoes a commit or a range by new commits. In a bare repository, or for a `branch` that is not
+	 * checked out, conflicts change nothing, and a range is reverted whole or not at all.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * await git.revert(await git.commit("Edit", { all: true }));
+	 * assertEquals(await git.readTextFile("main", "a.txt"), "one");
+	 * ```
+	 */
+	revert(revision: string, options?: {
+		/** The parent to compare with, counted from 1. @default {required for a merge commit} */
+		mainline?: number;
+		/** The branch to write, which need not be checked out. @default {the current branch} */
+		branch?: string;
+		/** The author of a new commit, as `Name <mail>`. @default {the configured user} */
+		author?: string;
+		/** The committer of a new commit, as `Name <mail>`. @default {the configured user} */
+		committer?: string;
+		/** The date of a new commit's committer and author, recorded in UTC. @default {now} */
+		committerDate?: Date;
+		/**
+		 * Makes the commit and returns it as `head`, but changes no branch and no file. To publish it,
+		 * merge it with `fastForwardOnly`.
+		 *
+		 * @default {false}
+		 */
+		dryRun?: boolean;
+	}): Promise<Integration>;
+	/**
+	 * Goes on with the merge, rebase, cherry-pick or revert whose conflicts are now staged.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await git.checkout("side", { create: true });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+	 * await git.commit("Edit", { all: true });
+	 * await git.checkout("main");
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "three");
+	 * await git.commit("Another edit", { all: true });
+	 *
+	 * const { conflicts } = await git.merge("side");
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "resolved");
+	 * await git.stage(conflicts);
+	 * assertEquals((await git.continue()).conflicts, []);
+	 * ```
+	 */
+	continue(): Promise<Integration>;
+	/**
+	 * Aborts the merge, squash merge, rebase, cherry-pick, revert or `am` that is in progress. It
+	 * restores the files that the operation has changed, and keeps your work in other files, staged or
+	 * not. Edits that have to go with the operation are first saved as `refs/groundwork/aborted`.
+	 *
+	 * @throws {GitError} With the code `usage` if nothing is in progress, or `conflict` if an unstaged
+	 * change is in the way.
+	 */
+	abort(options?: {
+		/**
+		 * Whether work in other files stays. With false, it is saved as `refs/groundwork/aborted`, and
+		 * Git's `--abort` or `reset --merge` then discards all that is staged.
+		 *
+		 * @default {true}
+		 */
+		keepWork?: boolean;
+		/**
+		 * Also undoes conflicts that belong to no operation in progress: those of
+		 * {@linkcode Git.stashPop}, `checkout -m`, `apply --3way` and `cherry-pick -n`.
+		 *
+		 * @default {false}
+		 */
+		discardConflicts?: boolean;
+	}): Promise<void>;
+	/** Aborts as a callback, which ignores the event, error or value that it is given. */
+	abort(): Promise<void>;
+	/**
+	 * Stashes the local changes, and returns whether there were any.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "draft");
+	 * assertEquals(await git.stash(), true);
+	 * assertEquals(await git.status(), []);
+	 * ```
+	 */
+	stash(options?: {
+		/** The description of the stash. @default {a message that names the branch and its commit} */
+		message?: string;
+		/** Also stashes untracked files. @default {false} */
+		untracked?: boolean;
+	}): Promise<boolean>;
+	/**
+	 * Applies and drops the newest stash. If there are conflicts, it is kept, and staging the files
+	 * resolves them.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+	 * await git.stage(["a.txt"]);
+	 * await git.commit("Start");
+	 *
+	 * await Deno.writeTextFile(`${git.directory}/a.txt`, "draft");
+	 * await git.stash();
+	 * assertEquals((await git.stashPop()).conflicts, []);
+	 * ```
+	 */
+	stashPop(): Promise<Integration>;
+	/**
+	 * Finds the first bad commit after `good` by binary search. It checks out each candidate, and
+	 * then calls `isGood`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config });
+	 * const good = await git.commit("Start", { allowEmpty: true });
+	 * const broken = await git.commit("Break", { allowEmpty: true });
+	 * await git.commit("Later", { allowEmpty: true });
+	 * assertEquals(await git.bisect(good, "HEAD", (id) => id === good), broken);
+	 * ```
+	 */
+	bisect(good: string, bad: string, isGood: (commit: ObjectId) => boolean | Promise<boolean>): Promise<ObjectId>;
+	/**
+	 * Fetches from a remote; by default that of the current branch.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * const copy = await Git.clone(git.directory, await Deno.makeTempDir(), { config });
+	 * const id = await git.commit("Next", { allowEmpty: true });
+	 * await copy.fetch();
+	 * assertEquals(await copy.resolve("origin/main"), id);
+	 * ```
+	 */
+	fetch(remote?: string, options?: GitTransferOptions & {
+		/**
+		 * Deletes the remote-tracking branches that the remote no longer has.
+		 *
+		 * @default {the setting `remote.<name>.prune` or `fetch.prune`, or else `false`}
+		 */
+		prune?: boolean;
+		/**
+		 * Fetches all tags if `true`, and none if `false`.
+		 *
+		 * @default {the setting `remote.<name>.tagOpt`, or else the tags of fetched commits}
+		 */
+		tags?: boolean;
+		/** Limits the history to this many commits. @default {all new commits} */
+		depth?: number;
+	}): Promise<void>;
+	/**
+	 * Fetches the upstream of the current branch, and merges it or rebases on it. Options that are left
+	 * out follow `pull.rebase`, `branch.<name>.rebase` and `pull.ff`; without those, it merges.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * const copy = await Git.clone(git.directory, await Deno.makeTempDir(), { config });
+	 * const id = await git.commit("Next", { allowEmpty: true });
+	 * assertEquals(await copy.pull(), { head: id, conflicts: [] });
+	 * ```
+	 */
+	pull(options?: GitTransferOptions & {
+		/**
+		 * Rebases instead of merging.
+		 *
+		 * @default {the setting `branch.<name>.rebase` or `pull.rebase`, or else `false`}
+		 */
+		rebase?: boolean;
+		/**
+		 * Fails unless a fast-forward is possible.
+		 *
+		 * @default {the setting `pull.ff` or `merge.ff`, or else `false`}
+		 */
+		fastForwardOnly?: boolean;
+	}): Promise<Integration>;
+	/**
+	 * Pushes refspecs, by default to the remote that `git push` would choose. Without refspecs it
+	 * follows `remote.<name>.push` and `push.default`; without those, it pushes the current branch
+	 * under its own name. With `force`, a branch of a named remote is overwritten only if it has not
+	 * moved since the last fetch. Tags, and the refs at a URL, are overwritten without that check.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+	 * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+	 * await git.commit("Start", { allowEmpty: true });
+	 *
+	 * const remote = await Git.init(await Deno.makeTempDir(), { bare: true });
+	 * await git.push(remote.directory, ["main"]);
+	 * assertEquals(await remote.branches(), ["main"]);
+	 * ```
+	 */
+	push(remote?: string, refspecs?: readonly string[], options?: GitTransferOptions & {
+		/** Allows updates that are not fast-forwards. @default {false} */
+		force?: boolean;
+		/** Also pushes all tags. @default {false} */
+		tags?: boolean;
+		/** Makes each pushed branch track its remote branch. @default {false} */
+		setUpstream?: boolean;
+	}): Promise<void>;
+	/**
+	 * The value of a setting; the last one, if it has several.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+	 * assertEquals(await git.getConfig("core.bare"), "false");
+	 * ```
+	 */
+	getConfig(key: string): Promise<string | undefined>;
+	/** All values of a setting, such as `remote.origin.fetch`. */
+	getConfigValues(key: string): Promise<string[]>;
+	/**
+	 * Stores a setting in the repository. An array replaces all its values, and `undefined` removes them.
+	 *
+	 * @throws {GitError} With the code `usage` for a single value where the key has several.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Git } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+	 * await git.setConfig("pull.rebase", true);
+	 * assertEquals(await git.getConfig("pull.rebase"), "true");
+	 * ```
+	 */
+	setConfig(key: string, value: ConfigValue | readonly ConfigValue[] | undefined): Promise<void>;
+}
 /** A computation that yields after each small piece of work, such as one commit. */
 export type Steps<Result> = Generator<undefined, Result>;
 /**
@@ -1576,6 +2798,150 @@ export interface LogEntry {
  * @category History
  */
 export declare function log(store: ObjectStore, options: RevListOptions): AsyncGenerator<LogEntry>;
+/**
+ * Refs in memory.
+ *
+ * @see {@linkcode MemoryRepository} for an example.
+ *
+ * @category Repositories
+ */
+export declare class MemoryRefStore {
+	#private;
+	/** Makes an empty store for ids of a hash. */
+	constructor(algorithm?: HashAlgorithm);
+	/** The id a ref stands for, through symbolic refs; `undefined` when there is none. */
+	id(name: ByteString): ObjectId | undefined;
+	/** Where a symbolic ref points, or `undefined`. */
+	target(name: ByteString): ByteString | undefined;
+	/** Makes a ref point at another. Throws `GitError` ("invalid") for bad names. */
+	setSymbolic(name: ByteString, target: ByteString): void;
+	/**
+	 * Changes a ref, following symbolic ones, when it still has the old value; the zero id stands for
+	 * "not there". Throws `GitError`: "invalid" for bad names, "conflict" when the value is another one
+	 * or a ref stands where a directory would have to be.
+	 */
+	update(name: ByteString, newId: ObjectId, oldId?: ObjectId): void;
+	/** All refs below a prefix with their ids, sorted by name. */
+	list(prefix?: ByteString): {
+		name: ByteString;
+		id: ObjectId;
+	}[];
+}
+/**
+ * The options of {@linkcode MemoryRepository.commit}.
+ *
+ * @category Repositories
+ */
+export interface MemoryCommitOptions {
+	/** `Name <mail> seconds zone`. */
+	author: string;
+	/** The committer. @default {the author} */
+	committer?: string;
+	/** The message. */
+	message: string;
+	/** The other parents of a merge commit. @default {none} */
+	merges?: readonly ObjectId[];
+}
+/**
+ * A repository in memory.
+ *
+ * @example
+ * ```ts
+ * import { MemoryRepository } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const repository = MemoryRepository.init();
+ * repository.add("hello.txt", new TextEncoder().encode("Hello, World!\n"));
+ * repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
+ * for await (const { commit } of repository.log()) assertEquals(commit.message, "First\n");
+ * ```
+ *
+ * @category Start here
+ */
+export declare class MemoryRepository {
+	#private;
+	/** The objects. */
+	readonly objects: MemoryObjectStore;
+	/** The refs; `HEAD` points at a branch. */
+	readonly refs: MemoryRefStore;
+	private constructor();
+	/**
+	 * Makes an empty repository: SHA-1 and a branch `master` unless told otherwise.
+	 *
+	 * @example
+	 * ```ts
+	 * import { MemoryRepository } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * assertEquals(MemoryRepository.init({ branch: "main" }).head(), undefined);
+	 * ```
+	 */
+	static init(options?: {
+		/** The hash function of object ids. @default {SHA-1} */
+		algorithm?: HashAlgorithm;
+		/** The name of the first branch. @default {"master"} */
+		branch?: string;
+	}): MemoryRepository;
+	/** The hash of its objects. */
+	get algorithm(): HashAlgorithm;
+	/** The commit of `HEAD`, or `undefined` before the first. */
+	head(): ObjectId | undefined;
+	/**
+	 * Puts a file into the index. Throws `GitError` ("unsafe") for paths that Git refuses.
+	 *
+	 * @example
+	 * ```ts
+	 * import { MemoryRepository } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const repository = MemoryRepository.init();
+	 * const id = repository.add("empty.txt", new Uint8Array());
+	 * assertEquals(id, "e69de29bb2d1d6434b8b29ae775ad8c2e48c5391");
+	 * ```
+	 */
+	add(path: string, content: Uint8Array, mode?: number): ObjectId;
+	/** Takes a file out of the index; `false` when it was not there. */
+	remove(path: string): boolean;
+	/** The index: path to mode and blob, sorted. */
+	entries(): [path: ByteString, entry: {
+		mode: number;
+		id: ObjectId;
+	}][];
+	/** Fills the index from a commit or tree. */
+	readTree(id: ObjectId): void;
+	/** Writes the trees of the index; returns the top one. */
+	writeTree(): ObjectId;
+	/**
+	 * Commits the index on the branch of `HEAD`; returns the commit.
+	 *
+	 * @example
+	 * ```ts
+	 * import { MemoryRepository } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const repository = MemoryRepository.init();
+	 * const id = repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
+	 * assertEquals(repository.head(), id);
+	 * ```
+	 */
+	commit(options: MemoryCommitOptions): ObjectId;
+	/** Makes `HEAD` point at a branch, creating it at the present commit, and fills the index from it. */
+	switchTo(branch: string): void;
+	/**
+	 * The history of `HEAD`, or of what `options` names, newest first.
+	 *
+	 * @example
+	 * ```ts
+	 * import { MemoryRepository } from "@groundwork/std/git";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const repository = MemoryRepository.init();
+	 * repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
+	 * for await (const { commit } of repository.log()) assertEquals(commit.message, "First\n");
+	 * ```
+	 */
+	log(options?: Partial<RevListOptions>): AsyncGenerator<LogEntry>;
+}
 /**
  * The best common ancestors of `one` and any of `others`, newest first.
  *
@@ -2322,6 +3688,125 @@ export declare function hashObject(algorithm: HashAlgorithm, type: string, data:
  * @category Objects and packs
  */
 export declare function isObjectId(algorithm: HashAlgorithm, text: string): boolean;
+/**
+ * Options of {@linkcode indexPack}.
+ *
+ * @category Objects and packs
+ */
+export interface IndexPackOptions {
+	/** The store that holds the delta bases of a thin pack. @default {none} */
+	store?: ObjectStore;
+	/** Refuse objects that `fsck` would report as errors. @default {false} */
+	strict?: boolean;
+	/** What `strict` lets pass, or refuses beyond its defaults. @default {none} */
+	checks?: ObjectCheckerOptions | undefined;
+	/**
+	 * Called with every object as soon as it is known, and its number in the pack.
+	 *
+	 * @default {none}
+	 */
+	inspect?: (id: ObjectId, type: ObjectType, data: Uint8Array, number: number) => void;
+	/**
+	 * Called with every commit, tree and tag. Unlike `inspect`, it lets large blobs be streamed.
+	 *
+	 * @internal
+	 */
+	collectLinks?: ((type: ObjectType, data: Uint8Array) => void) | undefined;
+	/** Look for SHA-1 collisions, which takes three times as long. Default true. */
+	detectCollisions?: boolean;
+	/** Called periodically with the number of objects done. @default {none} */
+	progress?: (done: number, total: number) => void;
+	/** Stops the work. @default {none} */
+	signal?: AbortSignal;
+	/** Largest object (bytes); a larger one is an error of code "limit". Default about 2 GiB, but none for a blob that is not a delta. */
+	maxObjectSize?: number;
+	/** Cache for objects that deltas may need (bytes). Default 192 MiB. */
+	cacheSize?: number;
+}
+/**
+ * An object of the repository that a thin pack lacks.
+ *
+ * @category Objects and packs
+ */
+export interface AppendedObject {
+	/** Its id. */
+	readonly id: ObjectId;
+	/** Its type. */
+	readonly type: ObjectType;
+	/** Its content, read anew each time. */
+	readonly data: Uint8Array;
+}
+/**
+ * The objects of a pack, as columns in pack order.
+ *
+ * @see {@linkcode indexPack} for an example.
+ *
+ * @category Objects and packs
+ */
+export declare class IndexedPack {
+	#private;
+	/** Raw ids, one after another. */
+	readonly rawIds: Uint8Array;
+	/** Where each entry starts. */
+	readonly offsets: Float64Array;
+	/** CRC-32 of each entry's bytes. */
+	readonly crcs: Uint32Array;
+	/** Type numbers of the objects. */
+	readonly typeNumbers: Uint8Array;
+	/** The pack's checksum. */
+	readonly checksum: Uint8Array;
+	/** Objects that have to be appended to complete a thin pack. */
+	readonly appended: readonly AppendedObject[];
+	/** Takes what {@linkcode indexPack} found. */
+	constructor(algorithm: HashAlgorithm, columns: Pick<IndexedPack, "rawIds" | "offsets" | "crcs" | "typeNumbers" | "checksum" | "appended">);
+	/** How many objects there are, without those to be appended. */
+	get count(): number;
+	/** The id of an object by its number. */
+	id(number: number): ObjectId;
+	/** The type of an object by its number. */
+	type(number: number): ObjectType;
+	/** The objects as entries of an index. */
+	get entries(): PackIndexEntry[];
+	/** The types of the objects. */
+	get types(): ObjectType[];
+	/** The index file (version 2) of a pack to which nothing is appended. */
+	formatIndex(largeFrom?: number): Uint8Array;
+}
+/**
+ * Reads a whole pack and computes its index.
+ *
+ * Memory: about 60 bytes an object, plus twice `cacheSize`.
+ *
+ * @throws {GitError} With the code "corrupt" for damage of any kind, "not_found" for missing delta
+ * bases, "limit" for an object that is too large, "unsafe" for one side of a SHA-1 collision.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   fromByteString,
+ *   indexPack,
+ *   MemoryObjectStore,
+ *   MemorySource,
+ *   PackFile,
+ *   packStream,
+ *   SHA1,
+ *   toByteString,
+ * } from "@groundwork/std/git/plumbing";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const store = new MemoryObjectStore();
+ * const id = store.write("blob", fromByteString("hello\n"));
+ * const source = new MemorySource(await new Response(packStream(store, [{ id }])).bytes());
+ *
+ * const indexed = indexPack(source, SHA1);
+ * assertEquals(indexed.id(0), id);
+ * const object = new PackFile(source, SHA1).read(indexed.offsets[0]!, () => undefined);
+ * assertEquals(toByteString(object.data), "hello\n");
+ * ```
+ *
+ * @category Objects and packs
+ */
+export declare function indexPack(source: ByteSource, algorithm: HashAlgorithm, options?: IndexPackOptions): IndexedPack;
 /**
  * A store of immutable objects by id. Calls are synchronous: a store answers from disk or memory.
  *
@@ -3132,6 +4617,188 @@ export declare class Pathspec {
 	unmatched(): ByteString[];
 }
 /**
+ * How a file differs.
+ *
+ * @category Working tree
+ */
+export type FileChange = "added" | "modified" | "deleted" | "type changed";
+/**
+ * A path that is not as it was committed.
+ *
+ * @category Start here
+ */
+export interface StatusEntry {
+	/** The path, with one character for each byte. {@linkcode decodeText} makes text of it. */
+	readonly path: ByteString;
+	/**
+	 * The change from `HEAD` to the index; `undefined` if there is none, or the path is conflicted.
+	 */
+	readonly staged: FileChange | undefined;
+	/**
+	 * The change from the index to the worktree; `undefined` if there is none, or the path is
+	 * conflicted.
+	 */
+	readonly unstaged: FileChange | "untracked" | "ignored" | undefined;
+	/** Whether a merge left it to be resolved. */
+	readonly conflicted: boolean;
+}
+/**
+ * Options of {@linkcode status}.
+ *
+ * @category Working tree
+ */
+export interface StatusOptions {
+	/** List ignored files too. Default false. */
+	ignored?: boolean;
+	/** Stops the work. @default {none} */
+	signal?: AbortSignal;
+}
+/**
+ * The paths that differ between `HEAD`, the index and the worktree, sorted. Costs a `stat` for each
+ * file, and reads those that may have changed. Paths are byte strings; {@linkcode Git.status}
+ * returns text.
+ *
+ * Throws `GitError` ("usage") for a bare repository, and the reason of an aborted signal.
+ *
+ * @see {@linkcode commit} for an example.
+ *
+ * @category Working tree
+ */
+export declare function status(repository: Repository, options?: StatusOptions): StatusEntry[];
+/**
+ * Puts files of the worktree into the index: all that is below the given paths (`.` for everything),
+ * new, changed and deleted ones, but no ignored ones. Returns the paths that changed.
+ *
+ * Throws `GitError`: "not_found" when a path matches nothing, "unsafe" for what must not be tracked,
+ * "locked" when another process writes the index; and the reason of an aborted signal, after which
+ * the index is as it was.
+ *
+ * @see {@linkcode commit} for an example.
+ *
+ * @category Working tree
+ */
+export declare function stage(repository: Repository, paths: readonly string[], options?: {
+	/** Cancels the operation. @default {none} */
+	signal?: AbortSignal;
+}): ByteString[];
+/**
+ * Options of {@linkcode commit}.
+ *
+ * @category Working tree
+ */
+export interface CommitOptions {
+	/** The message; it gets a line feed at its end if it has none. */
+	message: string;
+	/** `Name <mail> seconds zone`. Default: from the settings and the environment, now. */
+	author?: string;
+	/** The committer, like `author`. @default {`author`, or else the configured user} */
+	committer?: string;
+	/** Commit even when nothing changed. Default false. */
+	allowEmpty?: boolean;
+}
+/**
+ * Commits the index on the current branch, and ends a merge that was under way. No hooks run.
+ *
+ * Throws `GitError`: "invalid" when nothing changed or no author is configured, "conflict" when
+ * paths are left to be resolved or another process moved the branch.
+ *
+ * @example
+ * ```ts
+ * import { checkout, commit, merge, Repository, stage, status } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const root = await Deno.makeTempDir();
+ * using repository = Repository.init(root, { initialBranch: "main" });
+ * const author = "Ada <ada@example.com> 1700000000 +0000";
+ * const save = (name: string) => {
+ *   Deno.writeTextFileSync(`${root}/${name}`, "text\n");
+ *   stage(repository, ["."]);
+ *   return commit(repository, { message: `Add ${name}`, author });
+ * };
+ * save("a.txt");
+ * checkout(repository, "side", { create: true });
+ * save("b.txt");
+ * checkout(repository, "main");
+ * save("c.txt");
+ * assertEquals(merge(repository, "side", { author }).kind, "merged");
+ * assertEquals(status(repository), []);
+ * await Deno.remove(root, { recursive: true });
+ * ```
+ *
+ * @category Working tree
+ */
+export declare function commit(repository: Repository, options: CommitOptions): ObjectId;
+/**
+ * Options of {@linkcode checkout}.
+ *
+ * @category Working tree
+ */
+export interface CheckoutOptions {
+	/** Make the branch, at `HEAD`. Default false. */
+	create?: boolean;
+	/** Discards local changes that are in the way. Default false. */
+	force?: boolean;
+	/** Called with how many files are written. @default {none} */
+	progress?: (done: number, total: number) => void;
+	/**
+	 * Stops the work: the files that were written stay, the index and `HEAD` are as they were.
+	 *
+	 * @default {none}
+	 */
+	signal?: AbortSignal;
+}
+/**
+ * Switches to a branch, or detaches `HEAD` at a commit. Files that do not differ keep their
+ * changes. A branch that only one remote has is created from there.
+ *
+ * Throws `GitError`: "not_found" for an unknown name, "invalid" for a bad one, "exists" when the
+ * branch to create exists; `SwitchError` ("conflict") when changes would be lost, before anything
+ * is touched; and the reason of an aborted signal.
+ *
+ * @see {@linkcode commit} for an example.
+ *
+ * @category Working tree
+ */
+export declare function checkout(repository: Repository, revision: string, options?: CheckoutOptions): void;
+/**
+ * The result of {@linkcode merge}.
+ *
+ * @category Working tree
+ */
+export interface MergeResult {
+	/**
+	 * `up to date`: nothing to do; `fast-forward`: the branch moved; `merged`: a commit was made;
+	 * `conflicts`: the worktree and index hold what is to be resolved and committed.
+	 */
+	readonly kind: "up to date" | "fast-forward" | "merged" | "conflicts";
+	/** Where `HEAD` is now. */
+	readonly head: ObjectId;
+	/** The conflicts to resolve. */
+	readonly conflicts: readonly MergeConflict[];
+}
+/**
+ * Options of {@linkcode merge}.
+ *
+ * @category Working tree
+ */
+export interface MergeOptions extends Omit<CommitOptions, "message" | "allowEmpty"> {
+	/** The message. Default `Merge '<revision>'`. */
+	message?: string;
+	/** Make a commit even where the branch could just move. Default false. */
+	noFastForward?: boolean;
+}
+/**
+ * Merges a revision into the current branch.
+ *
+ * Throws `GitError`: "not_found" for an unknown name, "conflict" when `HEAD` has no commit, when the
+ * histories have nothing in common, or (`SwitchError`) when changes in the worktree would be lost.
+ *
+ * @see {@linkcode commit} for an example.
+ *
+ * @category Working tree
+ */
+export declare function merge(repository: Repository, revision: string, options?: MergeOptions): MergeResult;
+/**
  * Options of {@linkcode isRefName}.
  *
  * @category Repositories
@@ -3786,7 +5453,7 @@ export interface PushCallbacks {
 	/** Called after a push. Its failure is printed, and the push succeeds. @default {none} */
 	readonly postReceive?: (repository: string, commands: readonly PushCommand[], context: PushContext) => void | Promise<void>;
 }
-import type { HostAccess } from "./transport/host.d.ts";
+import { HostAccess } from "./transport/host.d.ts";
 /**
  * Makes the `authorize` of a host from lines of `<user> <secret> read|write <repository>...`.
  *

@@ -161,9 +161,9 @@ export interface CodecTypes {
 export declare const codecs: {
 	readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Name]>;
 };
-import { type Clock } from "../_internal/_shared_1.d.ts";
-import { type Log } from "../_internal/_shared_1.d.ts";
-import { type FileSystem } from "../_internal/_shared_2.d.ts";
+import { Clock } from "../_internal/_shared_1.d.ts";
+import { Log } from "../_internal/_shared_1.d.ts";
+import { FileSystem } from "../_internal/_shared_1.d.ts";
 /**
  * Options of {@linkcode Database.open}.
  *

@@ -40,10 +40,213 @@ export interface DeadlineOptions {
  * @category Database
  */
 export declare function outsideTransaction<T>(run: () => T): T;
-import type { StandardSchema } from "../_internal/_shared_1.d.ts";
-import { type Codec } from "./_shared_8.d.ts";
-import { Sql } from "./_shared_8.d.ts";
-import { type TableName } from "./_shared_8.d.ts";
+/**
+ * The parts of a prepared change.
+ *
+ * @internal
+ */
+export interface Preparation {
+	/** The statements. */
+	readonly templates: readonly CheckedTemplate[];
+	/** The fields to return. */
+	readonly selection: Selection | undefined;
+	/** Returns a rejection if it is an error that no row was changed. */
+	readonly refuseUnchanged?: (executor: Executor, values: NamedValues) => Promise<never> | undefined;
+	/** Runs the change anew if its statements depend on the values, as they do under a hook. */
+	readonly runAnew: (values: NamedValues, options: DeadlineOptions | undefined) => Promise<ChangeResult> | undefined;
+}
+/**
+ * An insert, an update or a delete that was compiled once and runs often. While its table has a
+ * hook, it is compiled for each run, and the hook gets the values of the placeholders.
+ *
+ * @see {@linkcode placeholder} for an example.
+ *
+ * @category Queries
+ */
+export declare class PreparedChange<Row> {
+	#private;
+	/** Programs call `prepare()` on an insert, an update or a delete. */
+	constructor(executor: Executor, preparation: Preparation);
+	/**
+	 * Runs it with the values of the named placeholders; returns how many rows were changed.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, placeholder, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const remove = db.delete(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+	 * assertEquals(await remove.run({ id: 1 }), 1);
+	 * ```
+	 */
+	run(values?: Readonly<Record<string, unknown>>, options?: DeadlineOptions): Promise<number>;
+	/** Runs it; returns the rows that `returning()` asked for. */
+	find(values?: Readonly<Record<string, unknown>>, options?: DeadlineOptions): Promise<Row[]>;
+}
+/**
+ * The result of a change.
+ *
+ * @internal
+ */
+export interface ChangeResult {
+	/** How many rows it changed. */
+	readonly changes: number;
+	/** The rows that `returning()` asked for. */
+	readonly rows: unknown[];
+}
+/**
+ * The base class of inserts, updates and deletes. Each runs when it is awaited, once however often
+ * that happens, and at each call of `run()`, `find()`, `first()` and `firstOrThrow()`.
+ *
+ * @example
+ * ```ts
+ * import { eq, integer, memory, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text() });
+ * await using db = memory();
+ * await db.createTables(users);
+ *
+ * assertEquals(await db.insert(users).values({ name: "Ada" }).returning().find(), [{
+ *   id: 1,
+ *   name: "Ada",
+ * }]);
+ * assertEquals(await db.update(users).set({ name: "Grace" }).where(eq(users.id, 1)).run(), 1);
+ * assertEquals(await db.delete(users).all().run(), 1);
+ * ```
+ *
+ * @category Queries
+ */
+export declare abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
+	#private;
+	/** Programs call `db.insert()`, `db.update()` and `db.delete()`. */
+	constructor(table?: string, executor?: Executor);
+	/** Runs it. */
+	protected abstract execute(options?: DeadlineOptions): Promise<ChangeResult>;
+	/** Whether `returning()` was called. */
+	protected abstract returnsRows(): boolean;
+	/** Runs it; returns how many rows were inserted, updated or deleted. */
+	run(options?: DeadlineOptions): Promise<number>;
+	/** Runs it; returns the rows that `returning()` asked for. */
+	find(options?: DeadlineOptions): Promise<Row[]>;
+	/**
+	 * Runs it; returns the first of the rows that `returning()` asked for.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const change = db.update(users).set({ name: "Grace" }).where(eq(users.id, 1));
+	 * assertEquals(await change.returning().first(), { id: 1, name: "Grace" });
+	 * ```
+	 */
+	first(options?: DeadlineOptions): Promise<Row | undefined>;
+	/**
+	 * Runs it; returns the first of the rows that `returning()` asked for, which must exist.
+	 *
+	 * @throws {DatabaseError} With code `not_found` if there is no row. Without `returning()`, the
+	 * code is `bad_query`, and nothing is changed.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values({ id: 1 }).run();
+	 *
+	 * const change = db.delete(users).where(eq(users.id, 1));
+	 * assertEquals(await change.returning().firstOrThrow(), { id: 1 });
+	 * ```
+	 */
+	firstOrThrow(options?: DeadlineOptions): Promise<Row>;
+	/**
+	 * Runs it, unless an `await` has done so before: gives what `run()` gives, or after `returning()`
+	 * what `find()` gives.
+	 */
+	then<A = Outcome<Row>, B = never>(onFulfilled?: ((outcome: Outcome<Row>) => A | PromiseLike<A>) | null, onRejected?: ((reason: unknown) => B | PromiseLike<B>) | null): Promise<A | B>;
+	/** Runs it like `then()`, and handles a failure. */
+	catch<B = never>(onRejected?: ((reason: unknown) => B | PromiseLike<B>) | null): Promise<Outcome<Row> | B>;
+	/** Runs it like `then()`, and calls a function when it has settled. */
+	finally(onFinally?: (() => void) | null): Promise<Outcome<Row>>;
+}
+/**
+ * The clauses of an update or a delete.
+ *
+ * @internal
+ */
+export interface ChangeState {
+	/** The new values. */
+	readonly set: Readonly<Record<string, unknown>>;
+	/** Which rows. */
+	readonly where: Sql | undefined;
+	/** Whether every row was meant. */
+	readonly all: boolean;
+	/** The version that a row must have. */
+	readonly version: number | undefined;
+	/** Whether rows are deleted permanently. */
+	readonly hard: boolean;
+	/** Whether soft-deleted rows are included. */
+	readonly withDeleted?: boolean;
+	/** The fields to return. */
+	readonly fields: SelectionFields | undefined;
+	/** Other tables that the conditions and the new values read. */
+	readonly sources: readonly TableInfo[];
+	/** The queries of `with()`. */
+	readonly common?: CommonTables | undefined;
+}
+/**
+ * The base class of updates and deletes, which selects the rows to change. Immutable.
+ *
+ * @see {@linkcode Change} for an example.
+ *
+ * @category Queries
+ */
+export declare abstract class RowChange<Row> extends Change<Row> {
+	#private;
+	/** Programs call `db.update()` and `db.delete()`. */
+	constructor(executor: Executor, info: TableInfo, operation: "update" | "delete", state?: ChangeState);
+	/** The table. */
+	protected get info(): TableInfo;
+	/** The clauses so far. */
+	protected get state(): ChangeState;
+	/** Returns a copy with these clauses changed. */
+	protected next(change: Partial<ChangeState>, executor?: Executor): this;
+	/** Returns a copy that reads another table as well. */
+	protected withSource(source: TableBase): this;
+	/** Changes only the rows that meet this condition and those given before. */
+	where(condition: Sql): this;
+	/** Changes every row. */
+	all(): this;
+	/** Changes the row only if it still has this version; fails with code `stale` otherwise. */
+	ifVersion(version: number): this;
+	/** Whether `returning()` was called. */
+	protected returnsRows(): boolean;
+	/** Compiles it for repeated use, with named placeholders open. */
+	prepare(): PreparedChange<Row>;
+	/**
+	 * Names the rows of `returning()`, so that `with()` can run the write as a part of another
+	 * statement. PostgreSQL only. That statement fails with code `bad_query` if it would skip a hook,
+	 * a version check or the guard against lost updates.
+	 */
+	as<const N extends string>(name: N): Subquery<N, Row>;
+	/** Runs it. */
+	protected execute(options?: DeadlineOptions): Promise<ChangeResult>;
+}
+import { StandardSchema } from "../_internal/_shared_1.d.ts";
 /**
  * The values that an insert may give a column: nothing or NULL (`optional`), always a value (`required`),
  * a value or else the default (`default`), never anything (`never`: the database computes it).
@@ -836,6 +1039,177 @@ export declare function currentSetting<T = string>(name: string, like?: Column<T
  * @category Expressions
  */
 export declare function matchesSetting(column: Column, name: string): Sql<boolean>;
+import { DatabaseOptions } from "./_shared_4.d.ts";
+import { Session } from "./_shared_4.d.ts";
+import { TransactionOptions } from "./_shared_4.d.ts";
+/**
+ * A database.
+ *
+ * @example
+ * ```ts
+ * import { Database, memory, sql } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using db: Database = memory();
+ * await db.script("CREATE TABLE notes (body TEXT); INSERT INTO notes VALUES ('hello')");
+ * assertEquals(await db.query(sql`SELECT body FROM notes`), [{ body: "hello" }]);
+ * ```
+ *
+ * @category Database
+ */
+export declare class Database extends Session implements AsyncDisposable {
+	#private;
+	/**
+	 * Opens a session over a driver; programs call {@linkcode sqlite} or {@linkcode memory}. Only
+	 * {@linkcode actAs} passes `root`, whose options and hooks then apply, and `actor`.
+	 */
+	constructor(driver: Driver, options?: DatabaseOptions, root?: Database, actor?: Actor);
+	/**
+	 * Returns a handle whose queries and transactions run with a role and settings, such as a
+	 * tenant's under row-level security. It shares this database's connections, options and hooks,
+	 * and is cheap enough to make for each request. It needs no closing, and closing it does nothing.
+	 *
+	 * The role and the settings are sent in each statement's own round trip, and end with its
+	 * transaction, so they are safe behind a pooler in transaction mode. On a handle, `actAs()` keeps
+	 * the role and the settings that its options leave out.
+	 *
+	 * A statement of the handle fails with code `bad_query`, before it runs, if:
+	 *
+	 * - the role bypasses the policies of a table, and `bypassPolicies` is not given. That holds for
+	 *   a superuser, a role with `BYPASSRLS`, and an owner where row-level security is not forced;
+	 * - it contains a select of a handle with another role or other settings;
+	 * - it sets the handle's role or one of its settings, which the next statement would undo.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` on SQLite, for a role or a setting that is
+	 * `undefined` or `null`, and for a setting that applies only as a transaction begins.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open, sql } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("engine::memory:");
+	 * await db.script("CREATE ROLE app");
+	 *
+	 * const tenant = db.actAs({ role: "app", settings: { "app.tenant": "acme" } });
+	 * const rows = await tenant.query(sql`SELECT current_user, current_setting('app.tenant')`);
+	 * assertEquals(rows, [{ current_user: "app", current_setting: "acme" }]);
+	 * ```
+	 */
+	actAs(options: ActAsOptions): Database;
+	/** Refuses what would leave the transaction that the caller is in. */
+	protected check(): void;
+	/**
+	 * Leaves a refused call to the transaction that the caller is in. Returns the promise for the caller.
+	 *
+	 * @internal
+	 */
+	watch<T>(call: Promise<T>): Promise<T>;
+	/** Sends one statement. */
+	protected send(query: CompiledQuery, wide: boolean, replica?: boolean, deadline?: DeadlineOptions): DriverResult | Promise<DriverResult>;
+	/** Reads rows in batches. */
+	stream(query: CompiledQuery, wide: boolean, options: Omit<StreamQueryOptions, "wide"> & DeadlineOptions): AsyncIterableIterator<DriverValue[][]>;
+	/**
+	 * Runs several statements, written by hand and without parameters.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` if it would leave a transaction open, or on
+	 * PostgreSQL, hold an advisory lock or end with a `SET`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open, sql } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.script("CREATE TABLE a (n INTEGER); INSERT INTO a VALUES (1);");
+	 * assertEquals(await db.query(sql`SELECT n FROM a`), [{ n: 1 }]);
+	 * ```
+	 */
+	script(text: string, options?: DeadlineOptions): Promise<void>;
+	/**
+	 * Runs a function with exclusive use of a connection, for settings that cannot change inside a
+	 * transaction. The function must restore any setting that it changes.
+	 */
+	exclusive<T>(run: (connection: DriverConnection) => Promise<T>): Promise<T>;
+	/**
+	 * Takes a driver's session, for settings and transactions that a program writes by hand. Until
+	 * you call its `release()`, the database cannot close, and on SQLite no other session is
+	 * available.
+	 */
+	reserve(signal?: AbortSignal): Promise<DriverConnection>;
+	/**
+	 * Runs a function in a transaction, which commits when it returns and rolls back when it throws.
+	 * On PostgreSQL, it guards against lost updates as {@linkcode Session.transaction} describes.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * await db.transaction(async (tx) => {
+	 *   await tx.delete(users).all().run();
+	 *   throw new Error("Undo");
+	 * }).catch(() => {});
+	 * assertEquals(await db.select().from(users).count(), 2);
+	 * ```
+	 */
+	transaction<T>(run: (transaction: Transaction) => Promise<T>, options?: TransactionOptions): Promise<T>;
+	/**
+	 * Runs the statements of one call. Like a single statement, they ignore the transactions' defaults.
+	 *
+	 * @internal
+	 */
+	atomic<T>(run: (transaction: Transaction) => Promise<T>, deadline?: DeadlineOptions): Promise<T>;
+	/**
+	 * Writes a consistent copy of a SQLite database to a new file, which only its owner can read.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` on PostgreSQL, and without `replace` if the file
+	 * exists and is not empty.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const folder = await Deno.makeTempDir();
+	 * await db.backup(`${folder}/copy.db`);
+	 * const copy = open(`sqlite:${folder}/copy.db`);
+	 * assertEquals(await copy.select().from(users).count(), 2);
+	 * await copy.close();
+	 * await Deno.remove(folder, { recursive: true });
+	 * ```
+	 */
+	backup(path: string, options?: {
+		/** Replaces a database that is there, such as an earlier backup. @default {false} */
+		replace?: boolean;
+	}): Promise<void>;
+	/**
+	 * Waits for the transactions in progress, then closes the database.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const db = open("sqlite::memory:");
+	 * await db.close();
+	 * assertEquals(await db.ping().catch((error) => error.code), "closed");
+	 * ```
+	 */
+	close(): Promise<void>;
+	/** The same as {@linkcode close}. */
+	[Symbol.asyncDispose](): Promise<void>;
+}
 /**
  * A column as the database describes it.
  *
@@ -1018,12 +1392,6 @@ export interface SchemaDiff {
 	/** Descriptions of the data that is permanently lost. */
 	readonly losses: readonly string[];
 }
-import { type ChangeState } from "./_shared_2.d.ts";
-import { type PreparedChange } from "./_shared_2.d.ts";
-import { RowChange } from "./_shared_2.d.ts";
-import type { InferSelect } from "./_shared_4.d.ts";
-import type { TableBase } from "./_shared_4.d.ts";
-import type { TableInfo } from "./_shared_4.d.ts";
 /**
  * A delete. Immutable; it runs when it is awaited. It is refused without `where()` unless `all()` is
  * called.
@@ -1149,8 +1517,356 @@ export declare class Delete<T extends TableBase, Row> extends RowChange<Row> {
 	/** Makes `find()` and `first()` return these fields of the deleted rows. */
 	returning<const F extends SelectionFields>(fields: F): Delete<T, ResultOf<F, Record<never, unknown>, true>>;
 }
+/**
+ * A value as a driver takes and gives it.
+ *
+ * @category Drivers
+ */
+export type DriverValue = null | string | number | bigint | boolean | Uint8Array<ArrayBuffer>;
+/**
+ * The text that goes before and after an expression to wrap it.
+ *
+ * @category Drivers
+ */
+export type Wrapping = readonly [before: string, after: string];
+/**
+ * How JSON is read. `column` is an expression of kind `json`, `path` names and indexes.
+ *
+ * @category Drivers
+ */
+export interface JsonDialect {
+	/** A part as JSON. */
+	value(column: string, path: readonly (string | number)[]): string;
+	/** A part as text: a string without its quotes; NULL for JSON's null. */
+	text(column: string, path: readonly (string | number)[]): string;
+	/** A number as a double; NULL for everything else. */
+	number(column: string, path: readonly (string | number)[]): string;
+	/** Whether the part is there. */
+	has(column: string, path: readonly (string | number)[]): string;
+	/** How many elements an array has; NULL for everything else. */
+	length(column: string, path: readonly (string | number)[]): string;
+	/**
+	 * The text before, between and after two JSON values that tests whether the first contains the
+	 * second.
+	 */
+	readonly contains: readonly [before: string, between: string, after: string];
+}
+/**
+ * The checks of one database for values that other programs wrote.
+ *
+ * @internal
+ */
+export interface StoredValueChecks {
+	/** Counts the writes that may store anything. */
+	foreignWrites: number;
+	/** Counts the builders' changes. */
+	ownWrites: number;
+	/** Finds the columns that need normalizing. `read` returns the first row of a query. */
+	find(dialect: Dialect, columns: readonly StoredColumn[], read: (text: string) => Promise<DriverValue[] | undefined>): StoredColumn[] | Promise<StoredColumn[]>;
+}
+/**
+ * The SQL syntax and the value formats of one kind of database.
+ *
+ * @category Drivers
+ */
+export interface Dialect {
+	/** `sqlite` or `postgres`. */
+	readonly name: string;
+	/** The most parameters that one statement may have. */
+	readonly maxParameters: number;
+	/** Whether a row can be locked by a SELECT; where not, locking clauses are left out. */
+	readonly hasRowLocks: boolean;
+	/**
+	 * The placeholder of the parameter with this number, counted from 1. `loose` is the kind of a
+	 * value that stands where nothing else says its type.
+	 */
+	placeholder(number: number, loose: ValueKind | undefined, content: unknown): string;
+	/** Quotes a name, and escapes any quotes in it. */
+	identifier(name: string): string;
+	/** A value within a statement that can have no parameters. */
+	literal(content: DriverValue): string;
+	/** The column type for values of this kind, with a decimal's precision and scale. */
+	typeName(kind: ValueKind, precision?: number, scale?: number): string;
+	/** The type for text with a maximum length, if the database has one. */
+	varchar?(length: number): string;
+	/** The type to cast to for values of this kind. */
+	castName(kind: ValueKind): string;
+	/** The clause that makes an integer primary key auto-increment. */
+	readonly identity: string;
+	/** Whether an integer key of this type takes the `identity` clause. */
+	numbersItself(databaseType: string): boolean;
+	/** Whether it has enums of its own. */
+	readonly hasEnums: boolean;
+	/**
+	 * The statement that advances an auto-increment key past its largest stored value; `undefined` if
+	 * the database does that by itself.
+	 */
+	advanceIdentity(table: string, column: string, schema?: string): string | undefined;
+	/** The word after the expression of a generated column. */
+	generated(stored: boolean): string;
+	/** Encodes a value for the driver. It is never called with `null`. */
+	encode(kind: ValueKind, value: unknown): DriverValue;
+	/** Encodes a list of values as one parameter, for {@linkcode membership}. */
+	encodeList(kind: ValueKind, values: readonly unknown[]): DriverValue;
+	/**
+	 * Decodes a value from the driver. It is never called with `null`. `scale` is that of its column,
+	 * for a decimal.
+	 */
+	decode(kind: ValueKind, value: unknown, scale?: number): unknown;
+	/**
+	 * Whether the driver gives values of this kind as a program sees them; `wide` as in a query,
+	 * `declared` for a column rather than an expression.
+	 */
+	isPlain(kind: ValueKind, wide: boolean, declared: boolean): boolean;
+	/**
+	 * The JavaScript type that a value of a plain kind must have, if the database does not enforce
+	 * it: any other is decoded, or refused.
+	 */
+	plainType?(kind: ValueKind): "number" | "string" | "boolean" | undefined;
+	/**
+	 * The condition that a stored value is in another program's format, which would compare wrongly;
+	 * `undefined` if all formats of this kind compare correctly.
+	 */
+	foreign?(kind: ValueKind, value: string, scale?: number): string | undefined;
+	/**
+	 * The wrapping that converts a value in any readable format to the one that compares correctly.
+	 */
+	foreignKey?(kind: ValueKind, scale?: number): Wrapping | undefined;
+	/**
+	 * Returns the checks for values in other programs' formats. A database and its transactions pass
+	 * the same object.
+	 */
+	storedValueChecks?(database: object): StoredValueChecks;
+	/** Converts text that is assigned to a column of numbers or booleans, where the database does not. */
+	fromText?(table: string, column: string, kind: ValueKind): Wrapping;
+	/** The comment that records a column's kind, where its type does not tell it. */
+	kindComment?(definition: ColumnDefinition, type: string): string;
+	/** The comment that marks a table whose columns have such comments. */
+	kindsMark?(): string;
+	/** The text after an expression that tests whether it is in a list parameter. */
+	membership(kind: ValueKind, negated: boolean, placeholder: string): string;
+	/**
+	 * The wrapping that makes values of this kind compare, sort and group by value; `undefined` if
+	 * they need none.
+	 */
+	comparable(kind: ValueKind): Wrapping | undefined;
+	/**
+	 * The wrapping that makes values of this kind sort, where {@linkcode comparable} only tells
+	 * whether they are equal.
+	 */
+	sortable?(kind: ValueKind): Wrapping | undefined;
+	/** Rewrites the texts of a template with decimals, where these do not compare by themselves. */
+	decimalTemplate?(strings: readonly string[], isDecimal: readonly boolean[]): string[];
+	/** Refuses SQL that may not give PostgreSQL's result. */
+	onDifference?(place: string, reason: string): void;
+	/** The wrapping that aggregates an expression of this kind. */
+	aggregate(name: "sum" | "avg" | "min" | "max", kind: ValueKind | undefined): Wrapping;
+	/**
+	 * The text before, between and after the operands of arithmetic on this kind; `undefined` for the
+	 * plain operator.
+	 */
+	arithmetic?(operator: "+" | "-" | "*" | "/", kind: ValueKind | undefined): readonly [before: string, between: string, after: string] | undefined;
+	/**
+	 * The wrapping that fits a decimal to a column's precision and scale, where the column does
+	 * not do so by itself; too many digits are an error.
+	 */
+	fitting?(precision: number, scale: number): Wrapping;
+	/**
+	 * Converts an expression to the form that is stored in a schema, which other programs also read.
+	 * It refuses an expression that has no such form.
+	 */
+	schemaText?(expression: string): string;
+	/** The text before, between and after the operands of `LIKE`. */
+	like(insensitive: boolean): readonly [before: string, between: string, after: string];
+	/**
+	 * The clause that sorts NULL last in ascending order and first in descending order; empty if that
+	 * is the default.
+	 */
+	nullOrder(direction: "ASC" | "DESC"): string;
+	/** Whether ON CONFLICT DO UPDATE must name its columns. */
+	readonly conflictNeedsColumns: boolean;
+	/**
+	 * Reads the expressions of a table's defaults, if a row of an insert cannot have `DEFAULT` in place
+	 * of a value. Returns a function that gives the expression for a column's name.
+	 */
+	readDefaults?(table: {
+		name: string;
+		schema?: string | undefined;
+	}, read: (text: string, parameters: DriverValue[]) => Promise<DriverValue[][]>): Promise<(column: string) => string>;
+	/** The expression of the present moment, as a timestamp is stored. */
+	readonly now: string;
+	/**
+	 * The current time for a column of milliseconds, if the database's clock is finer: one expression
+	 * to store, and one to compare with.
+	 */
+	readonly nowInMilliseconds?: Readonly<Record<"stored" | "compared", string>>;
+	/** The query that gives a row if there is a table of the name that is its parameter. */
+	readonly hasTable: string;
+	/** Like `hasTable`, with a schema as the second parameter. */
+	readonly hasTableInSchema?: string;
+	/** The present moment for a column of this kind, where that is not `now`. */
+	nowAs?(kind: ValueKind): string | undefined;
+	/** The query that gives the names of the columns of the table whose name is its parameter. */
+	readonly columnNames: string;
+	/** The statement that starts a transaction. */
+	begin(options: {
+		/** The isolation level. @default {the server's setting} */
+		isolation?: string;
+		/** Whether the transaction only reads. @default {false} */
+		readOnly?: boolean;
+	}): string;
+	/** The statement that allows writes again after a read-only transaction, where its end does not. */
+	readonly allowWrites?: string;
+	/** The clause that stands for no limit where an offset needs one; empty where it does not. */
+	readonly noLimit: string;
+	/** The prefix that makes a statement return its query plan. */
+	readonly explain: string;
+	/**
+	 * Reads the rows of `explain` as a plan: one line for each step, indented by two spaces for each
+	 * level.
+	 */
+	readPlan(rows: readonly (readonly DriverValue[])[]): string[];
+	/** How JSON is read. */
+	readonly json: JsonDialect;
+	/** The statements that create tables with their indexes, in an order that works. */
+	createTables(tables: readonly TableBase[], options?: {
+		/** Whether the tables are only described, and so may have what new ones cannot. @default {false} */
+		isTrial?: boolean;
+	}): string[];
+	/** The statements that keep new views within the policies of tables that exist already. */
+	guardViews?(models: readonly TableBase[]): string[];
+}
+/**
+ * The result of a statement.
+ *
+ * @category Drivers
+ */
+export interface DriverResult {
+	/** The columns' names, in order; two may be the same. */
+	readonly columns: readonly string[];
+	/** The rows, each an array in the order of the columns. */
+	readonly rows: DriverValue[][];
+	/** How many rows were inserted, updated or deleted. */
+	readonly changes: number;
+}
+/**
+ * Options of one statement.
+ *
+ * @category Drivers
+ */
+export interface DriverQueryOptions {
+	/**
+	 * Whether integers are read as `bigint`, which is slower. Otherwise those beyond 2^53 are
+	 * refused.
+	 */
+	wide: boolean;
+	/** Whether a read replica may serve it; `false` by default. */
+	replica?: boolean;
+	/**
+	 * Ends the wait for a session, and cancels the statement where the database can.
+	 *
+	 * @default {none}
+	 */
+	signal?: AbortSignal | undefined;
+}
+/**
+ * Options of a statement whose rows are read in batches.
+ *
+ * @category Drivers
+ */
+export interface StreamQueryOptions extends DriverQueryOptions {
+	/** The most rows in a batch. */
+	batchRows: number;
+	/** Ends the reading. @default {none} */
+	signal?: AbortSignal;
+	/** Gets the names of the columns before the first batch. @default {none} */
+	onColumns?: (names: readonly string[]) => void;
+}
+/**
+ * One session with a database, used by one caller at a time until it is released.
+ *
+ * @category Drivers
+ */
+export interface DriverConnection {
+	/**
+	 * Runs one statement. A driver that works in this thread answers at once, without a promise.
+	 *
+	 * @throws {DatabaseError} Whatever the database reports.
+	 */
+	execute(query: CompiledQuery, options: DriverQueryOptions): DriverResult | Promise<DriverResult>;
+	/** Runs several statements that have no parameters. With `isLast`, the release follows. */
+	script(text: string, signal?: AbortSignal, isLast?: boolean): void | Promise<void>;
+	/** Like {@linkcode Driver.stream}, in this session and so within its transaction. */
+	stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+	/** Starts `COPY … FROM STDIN`, where the database has it. */
+	copyIn?(text: string): {
+		writable: WritableStream<string>;
+		rowCount: Promise<number>;
+	};
+	/** Whether a pooler may hand the server's session to others between two transactions. */
+	readonly isShared?: boolean;
+	/** The process ID that the server gave at login. A pooler makes one up. */
+	readonly processId?: number;
+	/**
+	 * Opens another session with the same server, outside the pool's limit and without prepared
+	 * statements. Its `release()` closes it.
+	 */
+	openAnother?(): Promise<DriverConnection>;
+	/** Gives a PostgreSQL setting a value until the release, in place of any that `SET` has made. */
+	restoreSetting?(name: string, value: string): Promise<void>;
+	/** Until the release, prepares no statements, and ignores the driver's default timeout. */
+	useForMaintenance?(): void;
+	/** Gives the session back, and rolls back a transaction that is still open. */
+	release(): void;
+}
+/**
+ * The role and the settings with which a driver runs statements.
+ *
+ * @category Drivers
+ */
+export interface Actor {
+	/** The role; `undefined` for the login's own. */
+	readonly role: string | undefined;
+	/** The values of settings, by their names in lower case. */
+	readonly settings: ReadonlyMap<string, string>;
+	/** Whether the role may be exempt from policies; `false` by default. */
+	readonly bypassPolicies?: boolean;
+	/** The roles that were found to obey the policies. All actors of a database share the map. */
+	readonly checkedRoles: Map<string, {
+		/** The monotonic time at which the role is checked again. */
+		readonly untilMs: number;
+		/** A number that goes up when this process changes a schema, as it was at the check. */
+		readonly schemaVersion: number;
+	}>;
+}
+/**
+ * How a kind of database is reached.
+ *
+ * @category Drivers
+ */
+export interface Driver {
+	/** The database's SQL dialect. */
+	readonly dialect: Dialect;
+	/** Waits for a session of its own, first come first served. */
+	acquire(signal?: AbortSignal): Promise<DriverConnection>;
+	/** Runs one statement on any free session, at once if one is free. */
+	execute(query: CompiledQuery, options: DriverQueryOptions): DriverResult | Promise<DriverResult>;
+	/**
+	 * Reads a query's rows a batch at a time. Ending the iteration early frees what it holds; other
+	 * statements may run between two batches.
+	 */
+	stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+	/** Returns a driver on the same sessions whose statements run as an actor, where it has roles. */
+	actAs?(actor: Actor): Driver;
+	/** Throws if a script relies on a session that outlasts it. */
+	checkScript?(text: string): void;
+	/** Writes a consistent copy of the database to a file, where the driver can. */
+	backup?(path: string): Promise<void>;
+	/** Waits until all sessions are released, then closes. A second call does nothing. */
+	close(): Promise<void>;
+}
 import { CodedError } from "../_internal/_shared_1.d.ts";
-import { type ErrorKind } from "../_internal/_shared_1.d.ts";
+import { ErrorKind } from "../_internal/_shared_1.d.ts";
 /**
  * The kind of failure, which is the same on every database:
  *
@@ -1271,11 +1987,6 @@ export interface ActAsOptions {
 	 */
 	bypassPolicies?: boolean;
 }
-import type { Dialect } from "./_shared_3.d.ts";
-import type { DriverValue } from "./_shared_3.d.ts";
-import type { DriverResult } from "./_shared_3.d.ts";
-import type { CompiledQuery } from "./_shared_8.d.ts";
-import type { StoredColumn } from "./_shared_8.d.ts";
 /**
  * The event that a hook receives.
  *
@@ -1490,212 +2201,6 @@ export declare function arrayContained<T extends unknown[] | null, L = unknown, 
  * @category Expressions
  */
 export declare function arrayOverlaps<T extends unknown[] | null, L = unknown, R extends Operand<T> = Operand<T>>(array: Sql<T> & L, elements: NoInfer<Operand<T>> | R): NullableBy<boolean, Given<L | R>>;
-import { SqlSource } from "./_shared_8.d.ts";
-/**
- * `left = right`.
- *
- * @example
- * ```ts
- * import {
- *   and,
- *   between,
- *   eq,
- *   gt,
- *   gte,
- *   inArray,
- *   integer,
- *   isNotNull,
- *   isNull,
- *   lt,
- *   lte,
- *   memory,
- *   ne,
- *   not,
- *   notInArray,
- *   or,
- *   Sql,
- *   table,
- * } from "@groundwork/std/orm";
- * import { assertEquals } from "@std/assert";
- *
- * const users = table("users", { age: integer() });
- * await using db = memory();
- * await db.createTables(users);
- * await db.insert(users).values([{ age: 17 }, { age: 30 }, { age: null }]).run();
- *
- * const { age } = users;
- * const matches = (condition: Sql) => db.select().from(users).where(condition).count();
- * assertEquals(await matches(eq(age, 30)), 1);
- * assertEquals(await matches(and(gte(age, 18), lte(age, 65), ne(age, 40))), 1);
- * assertEquals(await matches(or(lt(age, 18), gt(age, 65), isNull(age))), 2);
- * assertEquals(await matches(and(isNotNull(age), not(between(age, 18, 65)))), 1);
- * assertEquals(await matches(and(inArray(age, [17, 30]), notInArray(age, [30]))), 1);
- * ```
- *
- * @category Start here
- */
-export declare function eq<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(left: Sql<T> & L, right: NoInfer<Operand<T> | AlsoTaken<L>> | R): NullableBy<boolean, Given<L | R>>;
-/**
- * `left <> right`.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function ne<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(left: Sql<T> & L, right: NoInfer<Operand<T> | AlsoTaken<L>> | R): NullableBy<boolean, Given<L | R>>;
-/**
- * `left < right`.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function lt<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(left: Sql<T> & L, right: NoInfer<Operand<T> | AlsoTaken<L>> | R): NullableBy<boolean, Given<L | R>>;
-/**
- * `left <= right`.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function lte<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(left: Sql<T> & L, right: NoInfer<Operand<T> | AlsoTaken<L>> | R): NullableBy<boolean, Given<L | R>>;
-/**
- * `left > right`.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function gt<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(left: Sql<T> & L, right: NoInfer<Operand<T> | AlsoTaken<L>> | R): NullableBy<boolean, Given<L | R>>;
-/**
- * `left >= right`.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function gte<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(left: Sql<T> & L, right: NoInfer<Operand<T> | AlsoTaken<L>> | R): NullableBy<boolean, Given<L | R>>;
-/**
- * Combines conditions with AND. Conditions that are `undefined` are left out. True where none is
- * left: a select then gives every row, and a change is refused.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function and<C extends (Sql | undefined)[]>(...conditions: C): NullableBy<boolean, C[number]>;
-/**
- * Combines conditions with OR. Conditions that are `undefined` are left out. False where none is
- * left: a select then gives no row, and a change is refused. For filters that may all be absent,
- * use {@linkcode optionalOr}.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function or<C extends (Sql | undefined)[]>(...conditions: C): NullableBy<boolean, C[number]>;
-/**
- * Like {@linkcode or}, but `undefined` where no condition is left, as in drizzle: `and()`, `or()` and
- * `where()` then leave it out. A change with no other condition is refused. Do not use it for
- * permissions, where an empty list must allow nothing.
- *
- * @example
- * ```ts
- * import { and, eq, integer, memory, optionalOr, table } from "@groundwork/std/orm";
- * import { assertEquals } from "@std/assert";
- *
- * const items = table("items", { id: integer().primaryKey() });
- * await using db = memory();
- * await db.createTables(items);
- * await db.insert(items).values({ id: 1 }).run();
- *
- * const filter = and(eq(items.id, 1), optionalOr(undefined, undefined));
- * assertEquals(await db.select().from(items).where(filter).find(), [{ id: 1 }]);
- * ```
- *
- * @category Expressions
- */
-export declare function optionalOr<C extends (Sql | undefined)[]>(...conditions: C): NullableBy<boolean, C[number]> | undefined;
-/**
- * Negates a condition.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function not<C extends Sql>(condition: C): NullableBy<boolean, C>;
-/**
- * `left IN (…)`; false for an empty list.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function inArray<T, L = unknown, R extends SqlSource = never>(left: Sql<T> & L, right: readonly NoInfer<NonNullable<T> | AlsoTaken<L>>[] | NoInfer<SqlSource> | R): NullableBy<boolean, Given<L | R>>;
-/**
- * `left NOT IN (…)`; true for an empty list.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function notInArray<T, L = unknown, R extends SqlSource = never>(left: Sql<T> & L, right: readonly NoInfer<NonNullable<T> | AlsoTaken<L>>[] | NoInfer<SqlSource> | R): NullableBy<boolean, Given<L | R>>;
-/**
- * `low <= left <= high`.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function between<T, L = unknown, Low extends LiteralOperand<T> = Operand<T>, High extends LiteralOperand<T> = Operand<T>>(left: Sql<T> & L, low: NoInfer<Operand<T> | AlsoTaken<L>> | Low, high: NoInfer<Operand<T> | AlsoTaken<L>> | High): NullableBy<boolean, Given<L | Low | High>>;
-/**
- * Whether it is NULL.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function isNull(expression: Sql): Sql<boolean>;
-/**
- * Whether it is not NULL.
- *
- * @see {@linkcode eq} for an example.
- *
- * @category Expressions
- */
-export declare function isNotNull(expression: Sql): Sql<boolean>;
-/**
- * Whether a query gives a row.
- *
- * @example
- * ```ts
- * import { eq, exists, integer, memory, notExists, SqlSource, table } from "@groundwork/std/orm";
- * import { assertEquals } from "@std/assert";
- *
- * const users = table("users", { id: integer().primaryKey() });
- * const posts = table("posts", { authorId: integer().notNull() });
- * await using db = memory();
- * await db.createTables(users);
- * await db.createTables(posts);
- * await db.insert(users).values([{ id: 1 }, { id: 2 }]).run();
- * await db.insert(posts).values({ authorId: 1 }).run();
- *
- * const written: SqlSource = db.select().from(posts).where(eq(posts.authorId, users.id));
- * assertEquals(await db.select().from(users).where(exists(written)).find(), [{ id: 1 }]);
- * assertEquals(await db.select().from(users).where(notExists(written)).find(), [{ id: 2 }]);
- * ```
- *
- * @category Expressions
- */
-export declare function exists(query: SqlSource): Sql<boolean>;
-/**
- * Whether a query gives no row.
- *
- * @see {@linkcode exists} for an example.
- *
- * @category Expressions
- */
-export declare function notExists(query: SqlSource): Sql<boolean>;
 /**
  * The greatest of the values that are not NULL, in the order of {@linkcode gt}. The database may
  * compute an operand more than once.
@@ -1833,7 +2338,6 @@ export declare function jsonContains<L extends Sql, R>(column: L, part: R): Null
  * @category Expressions
  */
 export declare function jsonMerge<T>(column: Sql<T>, patch: NoInfer<Partial<NonNullable<T>>> | Sql): Sql<NonNullable<T>>;
-import type { TablesOf } from "./_shared_8.d.ts";
 /**
  * The reasons for which an operand may be NULL: `~` by itself, and `~name` if an outer join misses
  * that table. Plain SQL without a type gives none.
@@ -1976,6 +2480,93 @@ export declare function cast<T = unknown>(expression: Sql | string | number | bi
  * @category Expressions
  */
 export declare function now<T extends Date | string | null = Date>(): Sql<T>;
+/**
+ * Whether text matches a pattern with `%` and `_`; a backslash escapes them
+ * ({@linkcode escapeLike}). Case matters, on every database.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   eq,
+ *   escapeLike,
+ *   ilike,
+ *   like,
+ *   lower,
+ *   memory,
+ *   Sql,
+ *   table,
+ *   text,
+ *   upper,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const offers = table("offers", { title: text().notNull() });
+ * await using db = memory();
+ * await db.createTables(offers);
+ * await db.insert(offers).values([{ title: "Tea, 50% off" }, { title: "500 teas" }]).run();
+ *
+ * const { title } = offers;
+ * const matches = (condition: Sql) => db.select().from(offers).where(condition).count();
+ * assertEquals(await matches(like(title, `%${escapeLike("50%")}%`)), 1);
+ * assertEquals(await matches(ilike(title, "%TEA%")), 2);
+ * assertEquals(await matches(like(lower(title), "tea%")), 1);
+ * assertEquals(await matches(eq(upper(title), "500 TEAS")), 1);
+ * ```
+ *
+ * @category Expressions
+ */
+export declare function like<L extends Sql<string | null>, R extends string | Sql>(left: L, pattern: R): NullableBy<boolean, L | R>;
+/**
+ * Case-insensitive {@linkcode like}. It covers the same letters as {@linkcode lower}.
+ *
+ * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
+ */
+export declare function ilike<L extends Sql<string | null>, R extends string | Sql>(left: L, pattern: R, options?: CaseOptions): NullableBy<boolean, L | R>;
+/**
+ * Escapes `%`, `_` and the backslash, so that a text matches literally within a pattern.
+ *
+ * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
+ */
+export declare function escapeLike(content: string): string;
+/**
+ * Options of {@linkcode lower}, {@linkcode upper} and {@linkcode ilike}.
+ *
+ * @category Expressions
+ */
+export interface CaseOptions {
+	/**
+	 * Covers all letters. PostgreSQL takes them from the database's locale, which must not be `C`.
+	 * With `false`, the database's own function runs: SQLite's covers only A to Z, as does
+	 * PostgreSQL's under the collation `C`. A check or a generated column on SQLite needs `false`.
+	 *
+	 * @default {true}
+	 */
+	unicode?: boolean;
+}
+/**
+ * Converts text to lower case, in all of Unicode.
+ *
+ * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
+ */
+export declare function lower<E extends Sql<string | null>>(expression: Sql<string> | E, options?: CaseOptions): Derived<string, E>;
+/** Converts text to lower case. */
+export declare function lower(expression: Sql<string> | Sql<string | null>): Sql<string>;
+/**
+ * Converts text to upper case. It covers the same letters as {@linkcode lower}.
+ *
+ * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
+ */
+export declare function upper<E extends Sql<string | null>>(expression: Sql<string> | E, options?: CaseOptions): Derived<string, E>;
+/** Converts text to upper case. */
+export declare function upper(expression: Sql<string> | Sql<string | null>): Sql<string>;
 /**
  * Where a window's frame begins or ends.
  *
@@ -2190,13 +2781,6 @@ export declare function lastValue<T, E = unknown>(expression: Sql<T> & E): Frame
  * @category Expressions
  */
 export declare function nthValue<T>(expression: Sql<T>, number: number): NullableBy<T | null, null>;
-import { Change } from "./_shared_2.d.ts";
-import { type ChangeResult } from "./_shared_2.d.ts";
-import { type ColumnsOf } from "./_shared_4.d.ts";
-import { type InferUpdate } from "./_shared_4.d.ts";
-import { type InsertOf } from "./_shared_4.d.ts";
-import { type OrUndefined } from "./_shared_4.d.ts";
-import { type Written } from "./_shared_4.d.ts";
 /**
  * Options for an insert that conflicts with an existing row.
  *
@@ -2422,6 +3006,312 @@ export declare class Insert<T extends TableBase, Row> extends Change<Row> {
 	/** Runs it. */
 	protected execute(options?: DeadlineOptions): Promise<ChangeResult>;
 }
+import { Clock } from "../_internal/_shared_1.d.ts";
+/**
+ * Options of a {@linkcode JobQueue}.
+ *
+ * @category Start here
+ */
+export interface JobQueueOptions {
+	/** The clock of delays, schedules and leases, for tests. @default {the database's} */
+	clock?: Clock | undefined;
+	/** The schema that holds the tables, as given to `jobTables()`. @default {the connection's} */
+	schema?: string;
+}
+/**
+ * An application's kinds of jobs. It holds no connection: each method takes the database or the
+ * transaction to work on, which needs the tables of {@linkcode jobTables}.
+ *
+ * @example
+ * ```ts
+ * import { open } from "@groundwork/std/orm";
+ * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using db = open("sqlite::memory:");
+ * await db.createTables(...jobTables());
+ * const jobs = new JobQueue();
+ * const greet = jobs.define("greet", { run: () => console.log("Hello") });
+ *
+ * await db.transaction((tx) => greet.enqueue(tx));
+ * assertEquals((await jobs.runDue(db)).done, 1);
+ * ```
+ *
+ * @category Start here
+ */
+export declare class JobQueue {
+	#private;
+	/** Makes a queue without any kind of job. */
+	constructor(options?: JobQueueOptions);
+	/**
+	 * Defines a kind of job. Stored jobs refer to it by its name, so keep that while any is waiting.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` if the name is taken, an option or the schedule is
+	 * invalid, or a worker that should run all jobs has already started.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => console.log("Hello") });
+	 *
+	 * assertEquals(greet.name, "greet");
+	 * ```
+	 */
+	define<Input = void, Output = Input>(name: string, options: JobOptions<Input, Output>): Job<Input>;
+	/**
+	 * Starts a worker. It outlasts errors of the database, and holds no connection of the pool while a
+	 * job runs. On PostgreSQL it listens for new jobs on one further connection, and opens another
+	 * for a moment if the pool is full when it must renew its leases.
+	 *
+	 * @throws {DatabaseError} If the database cannot be reached; with code `missing_table` or `check`
+	 * if it lacks the tables or has another format; with `bad_value` for a schedule's input.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => console.log("Hello") });
+	 *
+	 * await using worker = await jobs.start(db, { concurrency: 4 });
+	 * assertEquals(worker.stats().failed, 0);
+	 * await greet.enqueue(db);
+	 * ```
+	 */
+	start(db: Database, options?: JobWorkerOptions): Promise<JobWorker>;
+	/**
+	 * Runs jobs one at a time until none is due, including those that they queue and those of
+	 * schedules. Returns the number of attempts that succeeded, and the errors of the others.
+	 *
+	 * @throws {DatabaseError} If the database fails, or lacks the tables.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => console.log("Hello") });
+	 *
+	 * await greet.enqueue(db);
+	 * await greet.enqueue(db, undefined, { delayMs: 3_600_000 });
+	 * assertEquals(await jobs.runDue(db), { done: 1, errors: [] });
+	 * ```
+	 */
+	runDue(db: Database): Promise<{
+		done: number;
+		errors: unknown[];
+	}>;
+	/**
+	 * Lists stored jobs in the order in which they were queued, whether or not this queue defines them.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => console.log("Hello") });
+	 *
+	 * const id = await greet.enqueue(db);
+	 * const [job] = await jobs.list(db, { state: "ready" });
+	 * assertEquals(job?.id, id);
+	 * ```
+	 */
+	list(session: Session, options?: ListJobsOptions): Promise<JobRecord[]>;
+	/**
+	 * Counts the stored jobs by name and state, with the age of the oldest. It reads all of them.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * await greet.enqueue(db);
+	 * const [ready] = await jobs.counts(db);
+	 * assertEquals(ready?.count, 1);
+	 * ```
+	 */
+	counts(session: Session): Promise<JobCount[]>;
+	/**
+	 * Returns the {@linkcode counts} as the gauges `jobs` and `jobs_oldest_age_seconds`, with the labels
+	 * `name` and `state`. Export them with `metrics.register(() => jobs.metrics(db))`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * await greet.enqueue(db);
+	 * const [gauge] = await jobs.metrics(db);
+	 * assertEquals(gauge?.points, [{ labels: { name: "greet", state: "ready" }, value: 1 }]);
+	 * ```
+	 */
+	metrics(session: Session): Promise<JobGauge[]>;
+	/**
+	 * Keeps all workers from claiming the jobs of a name, and its schedules from firing, until
+	 * {@linkcode resume}. Jobs can still be queued, and those that a worker holds still run.
+	 *
+	 * @throws {DatabaseError} With code `denied` for a tenant's handle, since it stops every tenant.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * await greet.enqueue(db);
+	 * await jobs.pause(db, "greet");
+	 * assertEquals((await jobs.runDue(db)).done, 0);
+	 * ```
+	 */
+	pause(session: Session, name: string): Promise<void>;
+	/**
+	 * Ends the {@linkcode pause} of a name.
+	 *
+	 * @throws {DatabaseError} With code `denied` for a tenant's handle.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * await jobs.pause(db, "greet");
+	 * await greet.enqueue(db);
+	 * await jobs.resume(db, "greet");
+	 * assertEquals((await jobs.runDue(db)).done, 1);
+	 * ```
+	 */
+	resume(session: Session, name: string): Promise<void>;
+	/**
+	 * Makes a failed, cancelled or delayed job ready, with all of its retries and without its errors.
+	 * Returns whether there was such a job. One that is still `cancelling` cannot be retried.
+	 *
+	 * @throws {DatabaseError} With code `unique` if another job has taken its key in the meantime.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => console.log("Hello") });
+	 *
+	 * const id = await greet.enqueue(db, undefined, { delayMs: 60_000 });
+	 * assertEquals(await jobs.retry(db, id!), true);
+	 * ```
+	 */
+	retry(session: Session, id: string): Promise<boolean>;
+	/**
+	 * Like {@linkcode retry}, for all jobs that a filter selects. Returns their number. It passes over
+	 * a job whose key is taken, and of several with one key it retries the newest.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` for an empty filter.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * await greet.enqueue(db, undefined, { delayMs: 60_000 });
+	 * assertEquals(await jobs.retryAll(db, { name: "greet", state: "delayed" }), 1);
+	 * ```
+	 */
+	retryAll(session: Session, filter: JobFilter): Promise<number>;
+	/**
+	 * Cancels a job that is not done, and returns its new state, or `undefined` if there was none.
+	 *
+	 * A job that a worker holds becomes `cancelling`: it may be running, or start before the worker
+	 * learns of this. It can no longer start its transaction. Its signal aborts at once in this
+	 * queue's workers, and in others when they next renew the lease.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => console.log("Hello") });
+	 *
+	 * const id = await greet.enqueue(db);
+	 * assertEquals(await jobs.cancel(db, id!), "cancelled");
+	 * ```
+	 */
+	cancel(session: Session, id: string): Promise<CancelResult>;
+	/**
+	 * Like {@linkcode cancel}, for all jobs that a filter selects. Returns their number. It ends
+	 * schedules only if the filter's state is `scheduled`.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` for an empty filter.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * await greet.enqueue(db, undefined, { key: "ada" });
+	 * assertEquals(await jobs.cancelAll(db, { name: "greet", key: "ada" }), 1);
+	 * ```
+	 */
+	cancelAll(session: Session, filter: JobFilter): Promise<number>;
+}
 /**
  * Options of {@linkcode jobTables}. `tenantRole` and `tenantSetting` each turn on row-level
  * security for the jobs, which needs PostgreSQL. A tenant then reads, queues and changes only jobs that run with its own role and its
@@ -2466,7 +3356,462 @@ export interface JobTablesOptions {
  * @category Start here
  */
 export declare function jobTables(options?: JobTablesOptions): [jobs: TableBase, types: TableBase];
-import type { Database } from "./_shared_3.d.ts";
+import { Log } from "../_internal/_shared_1.d.ts";
+import { Tracer } from "../_internal/_shared_1.d.ts";
+/**
+ * A kind of job, as {@linkcode JobQueue.define} returns it.
+ *
+ * @category Jobs
+ */
+export interface Job<Input> {
+	/** The name under which its jobs are stored. */
+	readonly name: string;
+	/**
+	 * Queues a job, which exists exactly if the session's transaction commits. It will run with the
+	 * role and the settings of the session's `actAs()`, in the trace that is active now.
+	 *
+	 * @returns The job's id, or `undefined` if another job has its `key`.
+	 * @throws {DatabaseError} With code `bad_value` if the schema refuses the input, or what would be
+	 * stored has over 1 MiB or is not made of JSON, dates and `bigint`s. Nothing has been sent then, so the transaction can go on.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * await greet.enqueue(db, undefined, { key: "ada" });
+	 * assertEquals(await greet.enqueue(db, undefined, { key: "ada" }), undefined);
+	 * ```
+	 */
+	enqueue(session: Session, input: Input, options?: EnqueueOptions): Promise<string | undefined>;
+	/**
+	 * Queues several jobs, each with its input and the options of {@linkcode enqueue}: all, or none if
+	 * it throws. One statement stores a thousand.
+	 *
+	 * @returns For each job its id, or `undefined` if another job has its `key`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * await greet.enqueueMany(db, [{ input: undefined }, { input: undefined, priority: 1 }]);
+	 * assertEquals((await jobs.runDue(db)).done, 2);
+	 * ```
+	 */
+	enqueueMany(session: Session, jobs: readonly (EnqueueOptions & {
+		input: Input;
+	})[]): Promise<(string | undefined)[]>;
+	/**
+	 * Adds a schedule for the session's tenant, or changes the one that it has under this `key`. Its
+	 * jobs run with the role and the settings of the session. It is listed as a job in the state
+	 * `scheduled`, and cancelling that ends it.
+	 *
+	 * @returns The schedule's id.
+	 * @throws {DatabaseError} With code `bad_query` for an invalid schedule, and `bad_value` for its input.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const greet = jobs.define("greet", { run: () => {} });
+	 *
+	 * const id = await greet.schedule(db, { cron: "@daily", key: "ada" });
+	 * assertEquals(await jobs.cancel(db, id), "cancelled");
+	 * ```
+	 */
+	schedule(session: Session, schedule: JobSchedule<Input> & {
+		key?: string;
+	}): Promise<string>;
+}
+/**
+ * Options of {@linkcode Job.enqueue}.
+ *
+ * @category Jobs
+ */
+export interface EnqueueOptions {
+	/** The time to wait before the job runs, in milliseconds. @default {0} */
+	delayMs?: number;
+	/** The earliest time at which the job runs, in place of `delayMs`. @default {at once} */
+	runAt?: Date;
+	/** Of the jobs that are due, those with a higher priority start first. @default {the job's} */
+	priority?: number;
+	/**
+	 * A text of up to 500 characters. The job is not queued if one with the same name, tenant and key
+	 * is waiting, running, or kept as done. Only that job's own handler can queue its successor,
+	 * unless the job was cancelled.
+	 *
+	 * @default {none}
+	 */
+	key?: string;
+	/**
+	 * Whether the job takes the place of a waiting one that has its `key`. With `delayMs`, that
+	 * debounces. A running one goes on, but is not retried.
+	 *
+	 * @default {false}
+	 */
+	replace?: boolean;
+	/**
+	 * A text of up to 500 characters. Jobs with the same name, tenant and group share the limits of
+	 * `perGroup`.
+	 *
+	 * @default {all jobs of a tenant are one group}
+	 */
+	group?: string;
+}
+/**
+ * The most jobs that start within any window of time.
+ *
+ * @category Jobs
+ */
+export interface JobRate {
+	/** The number of starts. A retry is a start too. */
+	limit: number;
+	/** The length of the window, in milliseconds. */
+	windowMs: number;
+}
+/**
+ * Limits that hold for all workers together.
+ *
+ * @category Jobs
+ */
+export interface JobLimits {
+	/** The most jobs that run at once. @default {no limit} */
+	concurrency?: number;
+	/** The most jobs that start within a time. @default {no limit} */
+	rate?: JobRate;
+}
+/**
+ * Options of {@linkcode JobQueue.define}.
+ *
+ * @category Jobs
+ */
+export interface JobOptions<Input, Output> extends JobLimits {
+	/**
+	 * A Standard Schema. It checks the input when a job is queued, and again before it runs.
+	 *
+	 * @default {the job takes no input}
+	 */
+	input?: StandardSchema<Input, Output>;
+	/** Does the work, with the schema's output. The job is done when it returns, and fails if it throws. */
+	run: (input: Output, job: JobContext) => unknown;
+	/**
+	 * Raise it when older releases must not run the jobs that this one queues. A worker runs the jobs
+	 * of its own version and of lower ones.
+	 *
+	 * @default {0}
+	 */
+	version?: number;
+	/** How often a job runs again after an error, up to 1,000. @default {20} */
+	retries?: number;
+	/**
+	 * The wait before the first retry, in milliseconds. It doubles with each further one, and is
+	 * shortened at random by up to a quarter.
+	 *
+	 * @default {1000}
+	 */
+	backoffMs?: number;
+	/** The longest wait before a retry, in milliseconds. @default {3600000} */
+	maxBackoffMs?: number;
+	/** Fails an attempt after this many milliseconds, and aborts its signal. @default {no limit} */
+	timeoutMs?: number;
+	/** Limits for each tenant, or each `group` of a tenant. @default {none} */
+	perGroup?: JobLimits;
+	/** The priority of jobs that are queued without one. @default {0} */
+	priority?: number;
+	/** How long a job that is done stays in the table and holds its key, in milliseconds. @default {0} */
+	keepMs?: number;
+	/** Queues the job at fixed times, while any worker runs it. @default {none} */
+	schedule?: JobSchedule<NoInfer<Input>>;
+}
+/**
+ * The times at which a job is queued. A time is skipped while the schedule's last job is unfinished.
+ * Times that pass while no worker runs give one job, for the latest.
+ *
+ * A time that the clocks skip in spring moves forward by the gap. A time that they repeat in autumn
+ * counts once, unless the schedule names every hour.
+ *
+ * @category Jobs
+ */
+export interface JobSchedule<Input> {
+	/**
+	 * The five fields of a crontab: minute, hour, day of the month, month and day of the week. They
+	 * take `L` for the last day of a month, and `fri#2` or `5L` for its second or last Friday.
+	 */
+	cron: string;
+	/** An IANA name, such as `Europe/Berlin`. @default {"UTC"} */
+	timeZone?: string;
+	/** The input of each job. @default {none} */
+	input?: Input;
+}
+/**
+ * The running job, as its handler sees it.
+ *
+ * @category Jobs
+ */
+export interface JobContext {
+	/** A UUID that is the same in every attempt. Use it as the idempotency key of other services. */
+	readonly id: string;
+	/** The number of this attempt, from 1. */
+	readonly attempt: number;
+	/** The time for which the job was queued or scheduled. Retries do not change it. */
+	readonly runAt: Date;
+	/** The database, with the role and the settings that queued the job. */
+	readonly db: Database;
+	/** Aborts when the job times out, is cancelled, loses its lease, or outlasts a shutdown. */
+	readonly signal: AbortSignal;
+	/**
+	 * Runs a transaction of {@linkcode db} that also finishes the job, so its writes happen exactly
+	 * once. PostgreSQL ends it if it sends nothing for the worker's `leaseMs`.
+	 *
+	 * On PostgreSQL, `retries` is 20 by default: after a conflict or a deadlock, `run` is called again
+	 * within the same attempt.
+	 *
+	 * @throws {DatabaseError} With code `stale` if the job is no longer this worker's, `aborted` if
+	 * its signal has aborted, and `bad_query` if it has finished already.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * const second = jobs.define("second", { run: () => {} });
+	 * const first = jobs.define("first", {
+	 *   run: (_input, job) => job.transaction((tx) => second.enqueue(tx)),
+	 * });
+	 *
+	 * await first.enqueue(db);
+	 * assertEquals(await jobs.runDue(db), { done: 2, errors: [] });
+	 * ```
+	 */
+	transaction<T>(run: (transaction: Transaction) => Promise<T>, options?: Pick<TransactionOptions, "isolation" | "retries" | "timeoutMs">): Promise<T>;
+	/** Ends the handler by throwing the error, and fails the job without further retries. */
+	readonly fail: (error: Error | string) => never;
+	/** Ends the handler by throwing, and runs the job again after a delay. That uses up no retry. */
+	readonly snooze: (delayMs: number) => never;
+}
+/**
+ * The state of a job:
+ *
+ * - `delayed`: its time, or that of its retry, has not come;
+ * - `ready`: it waits for a worker that knows its name;
+ * - `running`: a worker holds its lease;
+ * - `cancelling`: it was cancelled while a worker held it, and may still run. It becomes `cancelled`
+ *   when that worker lets go, or `done` if it succeeds before the worker learns of the cancellation;
+ * - `done`: it has succeeded, and stays for its `keepMs`;
+ * - `failed`: it has used up its retries, and stays until it is retried or cancelled;
+ * - `cancelled`: it is not running and will not run, and stays for a week;
+ * - `scheduled`: it is a schedule from {@linkcode Job.schedule}, which queues jobs until it is cancelled.
+ *
+ * @category Stored jobs
+ */
+export type JobState = "delayed" | "ready" | "running" | "cancelling" | "done" | "failed" | "cancelled" | "scheduled";
+/**
+ * The result of {@linkcode JobQueue.cancel}: the job's new state, or `undefined` if it does not
+ * exist, is done, or was cancelled before. Only `cancelled` means that it will not run.
+ *
+ * @category Stored jobs
+ */
+export type CancelResult = "cancelled" | "cancelling" | undefined;
+/**
+ * A job in the table.
+ *
+ * @category Stored jobs
+ */
+export interface JobRecord {
+	/** Its UUID. */
+	readonly id: string;
+	/** The name of its definition. */
+	readonly name: string;
+	/** Its state. */
+	readonly state: JobState;
+	/** Its input as JSON text, if it has one. */
+	readonly input: string | undefined;
+	/** Its priority. */
+	readonly priority: number;
+	/** Its key against duplicates. */
+	readonly key: string | undefined;
+	/** The time for which it was queued. */
+	readonly runAt: Date;
+	/** The role that queued it. */
+	readonly role: string | undefined;
+	/** The value of the tenants' setting when it was queued. */
+	readonly tenant: string | undefined;
+	/** The error of each attempt that failed, oldest first, with its stack. */
+	readonly errors: readonly string[];
+	/** For a schedule, its expression and its time zone. Its `runAt` is its next time. */
+	readonly schedule?: string;
+}
+/**
+ * The number of jobs with one name and state.
+ *
+ * @category Stored jobs
+ */
+export interface JobCount {
+	/** The name of their definition. */
+	readonly name: string;
+	/** Their state. */
+	readonly state: JobState;
+	/** Their number. */
+	readonly count: number;
+	/** The milliseconds since the earliest `runAt` among them, or 0 if that has not come. */
+	readonly oldestAgeMs: number;
+}
+/**
+ * A gauge, as a collector of `Metrics` returns it.
+ *
+ * @category Stored jobs
+ */
+export interface JobGauge {
+	/** The name of the metric. */
+	readonly name: string;
+	/** Its type. */
+	readonly type: "gauge";
+	/** Its description. */
+	readonly help: string;
+	/** A value for each name and state that has jobs. */
+	readonly points: {
+		labels: Record<string, string>;
+		value: number;
+	}[];
+}
+/**
+ * A selection of stored jobs.
+ *
+ * @category Stored jobs
+ */
+export interface JobFilter {
+	/** Only the jobs in this state. @default {all} */
+	state?: JobState;
+	/** Only the jobs of this name. @default {all} */
+	name?: string;
+	/** Only the jobs with this key, or with the state `scheduled`, the schedules. @default {all} */
+	key?: string;
+}
+/**
+ * Options of {@linkcode JobQueue.list}.
+ *
+ * @category Stored jobs
+ */
+export interface ListJobsOptions extends JobFilter {
+	/** The most jobs to list. @default {100} */
+	limit?: number;
+	/** The last id of the previous page. @default {none} */
+	after?: string;
+}
+/**
+ * Options of {@linkcode JobQueue.start}.
+ *
+ * @category Workers
+ */
+export interface JobWorkerOptions {
+	/**
+	 * The most jobs that this worker runs at once. If it runs several names, each leaves one place to
+	 * the others.
+	 *
+	 * @default {10, or four fifths of a pool's connections if that is less}
+	 */
+	concurrency?: number;
+	/** The jobs that this worker runs. @default {all that the queue has when the worker starts} */
+	only?: readonly Job<never>[];
+	/**
+	 * How long a silent worker keeps its jobs, in milliseconds. It renews its leases three times in
+	 * that time, so a handler must not block the event loop for as long. Its own statements time out
+	 * after half of it.
+	 *
+	 * @default {30000}
+	 */
+	leaseMs?: number;
+	/**
+	 * How often to look for jobs that have become due, or of which no notice came, in milliseconds.
+	 *
+	 * @default {1000}
+	 */
+	pollMs?: number;
+	/**
+	 * A direct connection to PostgreSQL on which to hear of new jobs, if the database is behind a pooler.
+	 *
+	 * @default {the worker's database, unless it is behind a pooler or has `prepare: false`}
+	 */
+	listenOn?: Database;
+	/** Starts the shutdown when it aborts. @default {none} */
+	signal?: AbortSignal;
+	/**
+	 * How long a shutdown waits for running jobs, in milliseconds. Then it aborts their signals, and
+	 * takes up to two more seconds to hand them back.
+	 *
+	 * @default {8000}
+	 */
+	shutdownTimeoutMs?: number;
+	/** Gets the errors of jobs and of the database. @default {they go to `console.error()`} */
+	log?: Log;
+	/** Makes a span for each attempt. @default {OpenTelemetry's, for a job that was queued in a trace} */
+	tracer?: Pick<Tracer, "run">;
+}
+/**
+ * The counts of a worker.
+ *
+ * @category Workers
+ */
+export interface JobWorkerStats {
+	/** The jobs that are running. */
+	readonly running: number;
+	/** The attempts that have succeeded. */
+	readonly done: number;
+	/** The attempts that have thrown or timed out. */
+	readonly failed: number;
+}
+/**
+ * A running worker, as {@linkcode JobQueue.start} returns it.
+ *
+ * @category Workers
+ */
+export interface JobWorker extends AsyncDisposable {
+	/** Resolves when the worker has stopped. */
+	readonly finished: Promise<void>;
+	/**
+	 * Returns its counts.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open } from "@groundwork/std/orm";
+	 * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(...jobTables());
+	 * const jobs = new JobQueue();
+	 * jobs.define("greet", { run: () => {} });
+	 *
+	 * await using worker = await jobs.start(db);
+	 * assertEquals(worker.stats().failed, 0);
+	 * ```
+	 */
+	stats(): JobWorkerStats;
+	/** Starts no further job, and waits for those that are running, up to `shutdownTimeoutMs`. */
+	close(): Promise<void>;
+}
 /**
  * Options of {@linkcode adoptDatabase}.
  *
@@ -2657,6 +4002,87 @@ export declare function pushSchema(db: Database, tables: Iterable<TableBase>, op
  */
 export declare function generateMigration(migrations: readonly Migration[], tables: Iterable<TableBase>, title?: string, renames?: Renames, db?: Database, options?: GenerateOptions): Promise<Required<Migration> | undefined>;
 /**
+ * Migrations that were written on different branches, and that no migration has joined yet.
+ *
+ * @category Migrations
+ */
+export interface MigrationBranches {
+	/** The names of the migrations since the branches parted. */
+	readonly migrations: readonly string[];
+	/** The conflicts between them. */
+	readonly conflicts: readonly MigrationConflict[];
+	/** The migrations to leave out before {@linkcode mergeMigrations} can join the rest. */
+	readonly toReplace: readonly string[];
+	/**
+	 * Whether the migrations ran in an empty schema. If they are for another kind of database, or rely
+	 * on a table that they do not make, `conflicts` may be incomplete.
+	 */
+	readonly isTried: boolean;
+}
+/**
+ * Finds migrations that were written on different branches: they have the same number, or one would
+ * overwrite a change that it never saw. Returns `undefined` if there are none, or if they are joined.
+ *
+ * The migrations are tried in an empty schema, for SQLite or for the database that is given. The
+ * order in which that database has applied them is examined too. Nothing in it is changed.
+ *
+ * @see {@linkcode mergeMigrations} for an example.
+ *
+ * @category Migrations
+ */
+export declare function findBranches(migrations: readonly Migration[], db?: Database, options?: TrialOptions): Promise<MigrationBranches | undefined>;
+/**
+ * Makes the migration that joins branches. It names their migrations, and brings the schema that they
+ * make together to what the merged models say. The arguments are those of
+ * {@linkcode generateMigration}, and without branches so is the result. It keeps the indexes and
+ * constraints that a branch has added by hand, and drops nothing if the branches do not conflict.
+ *
+ * `replace` names migrations to leave out, whose changes and renames it then makes itself. No database
+ * may have applied them, and the caller removes their files.
+ *
+ * In either order, each branch keeps the other's columns, indexes, constraints, triggers and
+ * labels. If they do not conflict, the migration only records the merge. If both change a default,
+ * a constraint or a view, it sets what the models say. So it does if one turns off a table's
+ * row-level security and the other adds a policy. Under `migrate merge --replace`, the replaced
+ * files get the ending `.replaced`, and the merge repeats their renames.
+ *
+ * A hand-written or edited rebuild of a table runs as it is written. If it would drop another
+ * branch's column, index, constraint, trigger or label, the two conflict: add those to its SQL, and
+ * give it the next number. Do not just renumber a hand-written migration, since it then counts as
+ * having seen the earlier ones.
+ *
+ * Keep the generated down files: they tell which schema a migration was generated from. Without its
+ * down file, a migration that you renumber can undo another branch's constraints, defaults and
+ * labels. Apply merged branches with `migrate up`, since `sqlite3` and `psql` run each file as it
+ * is written.
+ *
+ * @throws {DatabaseError} With code `bad_query` if a conflict is not mergeable.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import * as orm from "@groundwork/std/orm";
+ *
+ * const users = (role: string) => [orm.table("users", { role: orm.text().default(role) })];
+ * const start = (await orm.generateMigration([], users("user"), "start"))!;
+ * const guests = (await orm.generateMigration([start], users("guest"), "guests"))!;
+ * const members = (await orm.generateMigration([start], users("member"), "members"))!;
+ *
+ * const migrations = [start, guests, members];
+ * const branches = await orm.findBranches(migrations);
+ * assertEquals(branches?.conflicts[0]?.reason, "both change the default of users.role");
+ *
+ * const merge = (await orm.mergeMigrations(migrations, users("guest"), "merge"))!;
+ * assertEquals(await orm.findBranches([...migrations, merge]), undefined);
+ * ```
+ *
+ * @category Migrations
+ */
+export declare function mergeMigrations(migrations: readonly Migration[], tables: Iterable<TableBase>, title?: string, renames?: Renames, db?: Database, options?: GenerateOptions & {
+	/** The migrations to leave out, whose changes the merge then makes itself. @default {none} */
+	replace?: readonly string[];
+}): Promise<Required<Migration> | undefined>;
+/**
  * Two migrations of different branches that disagree.
  *
  * @category Migrations
@@ -2721,7 +4147,6 @@ export declare function readMigrations(folder: string, options?: {
  * @category Migrations
  */
 export declare function writeMigration(folder: string, migration: Migration): Promise<void>;
-import type { Log } from "../_internal/_shared_1.d.ts";
 /**
  * Where PostgreSQL's migrations are replayed to learn what they make. By default that is the SQL engine,
  * in memory. If it cannot run them, only their definitions run in empty schemas of the live database,
@@ -3068,7 +4493,6 @@ export interface ModelClass<T extends TableBase> {
  * @category Tables and columns
  */
 export declare function model<T extends TableBase>(table: T): ModelClass<T>;
-import type { PoolOptions } from "./_shared_11.d.ts";
 /**
  * Options of {@linkcode open}. The inherited options `readOnly`, `log` and `slowMs` also apply to
  * PostgreSQL.
@@ -3214,7 +4638,6 @@ export declare class PreparedFind<Row> {
 	 */
 	firstOrThrow(values?: Readonly<Record<string, unknown>>, options?: DeadlineOptions): Promise<Row>;
 }
-import { type Policy } from "./_shared_4.d.ts";
 /**
  * The condition of a policy. A function gets a builder for subqueries, and is called only when the
  * table is created or compared, so it may use tables that are declared later.
@@ -3287,7 +4710,7 @@ export declare function policy(name: string, options: PolicyOptions): Policy;
  */
 export declare function allowUnguarded(models: Iterable<TableBase>): TableBase[];
 import { LogChannelBackend } from "../_internal/_shared_1.d.ts";
-import type { ChannelBackendOptions } from "../_internal/_shared_1.d.ts";
+import { ChannelBackendOptions } from "../_internal/_shared_1.d.ts";
 /**
  * Options of {@linkcode PostgresChannelBackend.connect}.
  *
@@ -3349,9 +4772,7 @@ export declare class PostgresChannelBackend extends LogChannelBackend {
 	/** Ends all subscriptions, stores the messages that are waiting, and closes the connections. */
 	close(): Promise<void>;
 }
-import { PostgresPool } from "./_shared_11.d.ts";
-import type { PgModule } from "./_shared_3.d.ts";
-import type { PgPool } from "./_shared_3.d.ts";
+import { PostgresPool } from "./_shared_2.d.ts";
 /**
  * Gives a pool the promise API of `pg.Pool`, for libraries such as Kysely and Better Auth. Values and
  * the server's errors have the forms that `pg` gives them. Callback arguments are refused, and
@@ -3402,11 +4823,202 @@ export declare function asPgPool(pool: PostgresPool): PgPool;
  */
 export declare function asPgPool<Pool extends object>(pool: PostgresPool, pg: PgModule<Pool>): Pool;
 /**
+ * The replacement of `pg-cursor` for {@linkcode asPgPool}. Kysely's `stream()` needs it as the
+ * dialect's `cursor`.
+ *
+ * @see {@linkcode asPgPool} for an example.
+ */
+export declare class PgCursor<Row = Record<string, unknown>> implements PgRowReader<Row> {
+	#private;
+	/** Makes a cursor, to be passed to a client's `query()`. */
+	constructor(text: string, values?: readonly unknown[]);
+	/**
+	 * Binds the cursor to a client's connection.
+	 *
+	 * @internal
+	 */
+	start(lease: PoolLease, pg: PgModule | undefined, types?: PgTypes): this;
+	/** Returns up to `count` rows, and none at the end. */
+	read(count: number): Promise<Row[]>;
+	/** Drops the remaining rows, and frees the connection for other statements. */
+	close(): Promise<void>;
+}
+/** The shapes of `pg` that other libraries rely on. */
+/** Chooses how values are read, like `pg.types`. */
+export interface PgTypes {
+	/** Returns the parser of a type's text. */
+	getTypeParser(oid: number, format: "text"): (text: string) => unknown;
+}
+/** The parts of the `pg` package that the adapter can use. */
+export interface PgModule<Pool extends object = object> {
+	/** The class by which Drizzle recognizes a pool. */
+	Pool: new () => Pool;
+	/** The class of the server's errors. */
+	DatabaseError: new (message: string, length: number, name: "error") => Error;
+	/** The parsers, including those from `setTypeParser()`. */
+	types: PgTypes;
+	/** The settings that the adapter follows. */
+	defaults?: {
+		parseInputDatesAsUTC?: boolean | undefined;
+		query_timeout?: number | undefined;
+	};
+}
+/** A statement with its options. */
+export interface PgQuery {
+	/** The SQL. Without values it may hold several statements, and then gives an array of results. */
+	text: string;
+	/** The parameters. */
+	values?: readonly unknown[] | undefined;
+	/** Any name keeps the statement prepared. */
+	name?: string | undefined;
+	/** Gives rows as arrays. */
+	rowMode?: "array" | undefined;
+	/** The parsers for this statement. */
+	types?: PgTypes | undefined;
+	/** Sends it as one statement even without values. */
+	queryMode?: "extended" | undefined;
+	/** How long to wait for the result, in milliseconds. The statement is not cancelled. */
+	query_timeout?: number | undefined;
+}
+/** The result of a statement, typed as Kysely expects it. */
+export interface PgResult<Row> {
+	/** The first word of the command's tag. Other commands give other words, such as `CREATE`. */
+	command: "SELECT" | "INSERT" | "UPDATE" | "DELETE" | "MERGE";
+	/** The number of rows read or changed. It is `null` for a command that counts no rows. */
+	rowCount: number;
+	/** 0 for an `INSERT`, else `null`. */
+	oid?: number;
+	/** The rows. */
+	rows: Row[];
+	/** The columns. */
+	fields: {
+		name: string;
+		tableID: number;
+		columnID: number;
+		dataTypeID: number;
+		dataTypeModifier: number;
+		format?: string;
+	}[];
+}
+/** Reads the rows of a statement in batches. */
+export interface PgRowReader<Row> {
+	/** Returns up to `count` rows, and none at the end. */
+	read(count: number): Promise<Row[]>;
+	/** Drops the remaining rows. */
+	close(): Promise<void>;
+}
+/** A connection that one caller has to itself. */
+export interface PgClient {
+	/** Runs a statement. */
+	query<Row = Record<string, unknown>>(query: string | PgQuery, values?: readonly unknown[]): Promise<PgResult<Row>>;
+	/** Starts a `PgCursor`. */
+	query<Row>(cursor: PgRowReader<Row>): PgRowReader<Row>;
+	/** Returns the connection to the pool, or closes it if given an error or `true`. */
+	release(destroy?: boolean | Error): void;
+	/** Quotes a name. */
+	escapeIdentifier(name: string): string;
+	/** Quotes a string. */
+	escapeLiteral(text: string): string;
+	/** Returns the parser of a type's text. */
+	getTypeParser(oid: number): (text: string) => unknown;
+	/** Sets the parser of a type's text for this client. */
+	setTypeParser(oid: number, parse: (text: string) => unknown): void;
+	/** Listens for `NOTIFY`, until the release. */
+	on(event: "notification", listener: (message: {
+		processId: number;
+		channel: string;
+		payload: string;
+	}) => void): this;
+	/** Listens for the loss of the connection. */
+	on(event: "error", listener: (error: Error) => void): this;
+	/** Listens for the end of the connection. */
+	on(event: "end", listener: () => void): this;
+}
+/** A `PostgresPool` with the promise API of `pg.Pool`. */
+export interface PgPool {
+	/** Empty, since the settings belong to the `PostgresPool`. Kysely's types require it. */
+	readonly options: object;
+	/** The number of connections. */
+	readonly totalCount: number;
+	/** The number of unused connections. */
+	readonly idleCount: number;
+	/** The number of callers that wait for a connection. */
+	readonly waitingCount: number;
+	/** Always 0, since a connection past its lifetime is closed as soon as it is free. */
+	readonly expiredCount: number;
+	/** Whether `end()` was called. */
+	readonly ending: boolean;
+	/** Whether `end()` has finished. */
+	readonly ended: boolean;
+	/** Listens for a client's life. A session that the pool resets is removed, and connects anew. */
+	on(event: "connect" | "acquire" | "remove", listener: (client: PgClient) => void): this;
+	/** Listens for the release of a client, or for the loss of an idle one. */
+	on(event: "release" | "error", listener: (error: Error, client: PgClient) => void): this;
+	/**
+	 * Runs a statement on any connection.
+	 *
+	 * @example
+	 * ```ts
+	 * import { asPgPool, PostgresPool } from "@groundwork/std/orm/postgres";
+	 * import { startPostgres } from "@groundwork/std/testing";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using server = await startPostgres();
+	 * await using pool = new PostgresPool(server.url);
+	 * const { rows } = await asPgPool(pool).query("SELECT count(*) AS n");
+	 * assertEquals(rows, [{ n: "1" }]);
+	 * ```
+	 */
+	query<Row = Record<string, unknown>>(query: string | PgQuery, values?: readonly unknown[]): Promise<PgResult<Row>>;
+	/** Takes a connection, which the caller must release. */
+	connect(): Promise<PgClient>;
+	/** Closes the `PostgresPool`, for all of its users. */
+	end(): Promise<void>;
+}
+/**
  * The dialect of PostgreSQL 12 and later. Generated columns are always stored.
  *
  * @category Drivers
  */
 export declare const postgresDialect: Dialect;
+/**
+ * The ORM's driver for PostgreSQL. Its pool decodes integers, floats, booleans and bytes, and
+ * returns all other values as the server's text.
+ *
+ * @example
+ * ```ts
+ * import { Database, postgresDialect, PostgresDriver, sql } from "@groundwork/std/orm";
+ * import { startPostgres } from "@groundwork/std/testing";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using server = await startPostgres();
+ * await using db = new Database(new PostgresDriver(server.url, postgresDialect));
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ * ```
+ *
+ * @category Drivers
+ */
+export declare class PostgresDriver implements Driver {
+	#private;
+	/** The database's SQL dialect. */
+	readonly dialect: Dialect;
+	/** The pool. */
+	readonly pool: PostgresPool;
+	/** Makes a driver; it connects when it is first used. */
+	constructor(target: string | URL | PoolOptions, dialect: Dialect, options?: PoolOptions);
+	/** Waits for a session of its own. */
+	acquire(signal?: AbortSignal): Promise<DriverConnection>;
+	/** Runs one statement on any free session. */
+	execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult>;
+	/** Returns a driver on the same pool whose statements run with a role and settings. */
+	actAs(actor: Actor): Driver;
+	/** Throws if a script relies on a session that outlasts it. */
+	checkScript(text: string): void;
+	/** Reads rows a batch at a time, on a session of its own. */
+	stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+	/** Waits until all sessions are released, then closes. */
+	close(): Promise<void>;
+}
 /**
  * The property that links two tables, or the properties of a composite key in order.
  *
@@ -3540,6 +5152,317 @@ export declare function manyThrough<const To extends string>(to: To, keys: {
 	throughTo: RelationKey;
 	to: RelationKey;
 }): Relation<To, "many">;
+import { Closed } from "./_shared_3.d.ts";
+import { FindOptions } from "./_shared_3.d.ts";
+import { FindPageOptions } from "./_shared_3.d.ts";
+import { Include } from "./_shared_3.d.ts";
+import { Loaded } from "./_shared_3.d.ts";
+import { LoadedRelations } from "./_shared_3.d.ts";
+import { NestedRow } from "./_shared_3.d.ts";
+import { PrepareFindOptions } from "./_shared_3.d.ts";
+import { RelationNames } from "./_shared_3.d.ts";
+import { Spelt } from "./_shared_3.d.ts";
+import { TargetOf } from "./_shared_3.d.ts";
+/**
+ * Tables with the relations between them.
+ *
+ * A relation takes at most one statement for every 5,000 parent rows, and no row is duplicated.
+ * {@linkcode Schema.find} plans each form of query once, and reads relations in their parents'
+ * statement where that gives the same result.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { desc, integer, many, memory, one, Schema, table, text } from "@groundwork/std/orm";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
+ * const posts = table("posts", {
+ *   id: integer().primaryKey(),
+ *   authorId: integer().notNull().references(() => users.id),
+ * });
+ * const schema = new Schema({ users, posts }, {
+ *   users: { posts: many("posts", { from: "id", to: "authorId" }) },
+ *   posts: { author: one("users", { from: "authorId", to: "id" }) },
+ * });
+ *
+ * await using db = memory();
+ * await db.createTables(users);
+ * await db.createTables(posts);
+ * await db.insert(users).values([{ name: "Ada" }, { name: "Bob" }]).run();
+ * await db.insert(posts).values([{ authorId: 1 }, { authorId: 1 }]).run();
+ * const found = await schema.find(db, "users", {
+ *   with: { posts: { orderBy: [desc(posts.id)], limit: 1 } },
+ * });
+ * assertEquals(found, [
+ *   { id: 1, name: "Ada", posts: [{ id: 2, authorId: 1 }] },
+ *   { id: 2, name: "Bob", posts: [] },
+ * ]);
+ * ```
+ *
+ * @category Start here
+ */
+export declare class Schema<T extends TableMap, const R extends RelationMap<T>> {
+	#private;
+	/**
+	 * Checks and keeps the relations.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` if a relation names a table or a property that
+	 * does not exist.
+	 */
+	constructor(tables: T, relations: R);
+	/**
+	 * The condition that a row has a related row, or one that meets a condition.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const where = schema.some("people", "staff");
+	 * assertEquals(await schema.find(db, "people", { columns: ["id"], where }), [{ id: 1 }]);
+	 * ```
+	 */
+	some<K extends keyof T & string>(name: K, relation: RelationNames<R, K>, where?: Sql): Sql<boolean>;
+	/**
+	 * The condition that a row has no related row, or none that meets a condition.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const where = schema.none("people", "staff");
+	 * assertEquals(await schema.find(db, "people", { columns: ["id"], where }), [{ id: 2 }]);
+	 * ```
+	 */
+	none<K extends keyof T & string>(name: K, relation: RelationNames<R, K>, where?: Sql): Sql<boolean>;
+	/**
+	 * The condition that all related rows meet a condition; it holds where there are none.
+	 *
+	 * @example
+	 * ```ts
+	 * import { gt, integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const where = schema.every("people", "staff", gt(people.id, 2));
+	 * assertEquals(await schema.find(db, "people", { columns: ["id"], where }), [{ id: 2 }]);
+	 * ```
+	 */
+	every<K extends keyof T & string>(name: K, relation: RelationNames<R, K>, where: Sql): Sql<boolean>;
+	/**
+	 * A value of a row's related row, to order or filter by; null where there is none. For a to-many
+	 * relation, use an aggregate such as `count()`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { count, integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const size = schema.field("people", "staff", count());
+	 * const result = await db.select({ size }).from(people).orderBy(people.id).first();
+	 * assertEquals(result, { size: 1 });
+	 * ```
+	 */
+	field<K extends keyof T & string, V>(name: K, relation: RelationNames<R, K>, expression: Sql<V>): Sql<V | null>;
+	/**
+	 * Reads rows of a table with its relations.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const rows = await schema.find(db, "people", { with: { staff: true }, orderBy: [people.id] });
+	 * assertEquals(rows.map(({ staff }) => staff.length), [1, 0]);
+	 * ```
+	 */
+	find<K extends keyof T & string, const O extends FindOptions<T, R, K> & DeadlineOptions>(session: Executor, name: K, options?: Spelt<O, FindOptions<T, R, K> & DeadlineOptions>): Promise<Loaded<T, R, K, O>[]>;
+	/**
+	 * Prepares a {@linkcode Schema.find} for repeated use, with named placeholders open. They may stand
+	 * in any condition, order or computed property, and for the outermost `limit` and `offset`.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` if an option, a table, a property or a relation
+	 * is unknown.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, many, open, placeholder, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const where = eq(people.id, placeholder<number>("id"));
+	 * const byId = schema.prepare(db, "people", { where, with: { staff: true } });
+	 * assertEquals((await byId.first({ id: 1 }))?.staff, [{ id: 2, bossId: 1 }]);
+	 * ```
+	 */
+	prepare<K extends keyof T & string, const O extends PrepareFindOptions<T, R, K>>(session: Executor, name: K, options?: Spelt<O, PrepareFindOptions<T, R, K>>): PreparedFind<Loaded<T, R, K, O>>;
+	/**
+	 * Reads one page of a table's rows with their relations, as {@linkcode Select.page} does.
+	 *
+	 * @throws {DatabaseError} With code `bad_value` if a cursor is damaged or belongs to another order.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const options = { orderBy: [people.id], limit: 1 };
+	 * const { next } = await schema.page(db, "people", options);
+	 * const { rows } = await schema.page(db, "people", { ...options, after: next });
+	 * assertEquals(rows, [{ id: 2, bossId: 1 }]);
+	 * ```
+	 */
+	page<K extends keyof T & string, const O extends FindPageOptions<T, R, K>>(session: Executor, name: K, options: Spelt<O, FindPageOptions<T, R, K>>): Promise<Page<Loaded<T, R, K, O>>>;
+	/**
+	 * Reads the first row with its relations; `undefined` where there is none.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const where = eq(people.id, 1);
+	 * const boss = await schema.first(db, "people", { where, with: { staff: true } });
+	 * assertEquals(boss?.staff, [{ id: 2, bossId: 1 }]);
+	 * ```
+	 */
+	first<K extends keyof T & string, const O extends FindOptions<T, R, K> & DeadlineOptions>(session: Executor, name: K, options?: Spelt<O, FindOptions<T, R, K> & DeadlineOptions>): Promise<Loaded<T, R, K, O> | undefined>;
+	/**
+	 * Reads the first row, which must exist, with its relations.
+	 *
+	 * @throws {DatabaseError} With code `not_found` if there is no row.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values({ id: 1 }).run();
+	 *
+	 * const schema = new Schema({ users }, {});
+	 * assertEquals(await schema.firstOrThrow(db, "users", { where: eq(users.id, 1) }), { id: 1 });
+	 * ```
+	 */
+	firstOrThrow<K extends keyof T & string, const O extends FindOptions<T, R, K> & DeadlineOptions>(session: Executor, name: K, options?: Spelt<O, FindOptions<T, R, K> & DeadlineOptions>): Promise<Loaded<T, R, K, O>>;
+	/**
+	 * Reads the relations of rows that a program has already, and puts them into the rows.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+	 *
+	 * const [boss] = await schema.load(db, "people", [{ id: 1, bossId: null }], { staff: true });
+	 * assertEquals(boss?.staff, [{ id: 2, bossId: 1 }]);
+	 * ```
+	 */
+	load<K extends keyof T & string, const W extends Include<T, R, K>>(session: Executor, name: K, rows: readonly InferSelect<T[K]>[], include: Spelt<W, Include<T, R, K> & Closed>, deadline?: DeadlineOptions): Promise<Loaded<T, R, K, {
+		with: W;
+	}>[]>;
+	/**
+	 * Reads one relation of one row, without changing the row. Calls for the same relation before
+	 * your next `await` are batched into one statement. A call with a `deadline` is read by itself.
+	 */
+	related<K extends keyof T & string, P extends RelationNames<R, K>, const O extends true | FindOptions<T, R, TargetOf<R, K, P>> = true>(session: Executor, name: K, row: InferSelect<T[K]>, relation: P, options?: Spelt<O, true | FindOptions<T, R, TargetOf<R, K, P>>>, deadline?: DeadlineOptions): Promise<LoadedRelations<T, R, K, {
+		readonly [Q in P]: O;
+	}>[P]>;
+	/**
+	 * Inserts a row and the new rows of its relations in one transaction, and fills in the keys
+	 * between them. Returns the row without its relations. A name that a column and a relation share
+	 * means the column.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+	 * const schema = new Schema({ people }, {
+	 *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+	 * });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(people);
+	 *
+	 * const boss = await schema.insert(db, "people", { staff: [{ id: 7 }] });
+	 * assertEquals(await schema.related(db, "people", boss, "staff"), [{ id: 7, bossId: 1 }]);
+	 * ```
+	 */
+	insert<K extends keyof T & string>(session: Executor, name: K, row: NestedRow<T, R, K>, deadline?: DeadlineOptions): Promise<InferSelect<T[K]>>;
+}
 /** One join. */
 export interface Joined {
 	readonly kind: "INNER JOIN" | "LEFT JOIN" | "RIGHT JOIN" | "FULL JOIN" | "CROSS JOIN";
@@ -3582,7 +5505,7 @@ export interface CommonTables {
 	/** Whether a table is known only by its name, so that no other statement can read it. */
 	readonly needsClause: boolean;
 }
-import { type SelectShape } from "./_shared_3.d.ts";
+import { SelectShape } from "./_shared_3.d.ts";
 /** A select that is ready to run. */
 export interface Compiled {
 	readonly shape: SelectShape & {
@@ -3682,7 +5605,6 @@ export declare class PreparedQuery<Row> {
 	/** The rows, read in batches. */
 	stream(values?: Readonly<Record<string, unknown>>, options?: StreamOptions): AsyncIterableIterator<Row>;
 }
-import { type Select } from "./_shared_3.d.ts";
 /**
  * A recursive query: the rows of `base`, and then repeatedly the rows that `step` derives from the
  * previous round. Give it to `with()` and select from it. With `all`, duplicate rows are kept.
@@ -3716,8 +5638,6 @@ export declare function recursive<const N extends string, F, S extends Scope, J 
 	/** Keeps duplicate rows, with `UNION ALL` in place of `UNION`. @default {false} */
 	all?: boolean;
 }): Subquery<N, ResultOf<F, S, J>>;
-import type { NameOf } from "./_shared_4.d.ts";
-import type { TABLE } from "./_shared_4.d.ts";
 /**
  * The tables that a select reads, by their names: their rows, with null where a join may miss.
  *
@@ -3783,8 +5703,896 @@ export type ValueOf<C> = C extends Sql<infer T> ? "~" extends keyof C ? T | null
 export type Nullable<S extends Scope> = {
 	[K in keyof S]: S[K] | null;
 };
-import type { DatabaseOptions } from "./_shared_7.d.ts";
-import { type SqliteOptions } from "./_shared_3.d.ts";
+/**
+ * Options of a lock on rows.
+ *
+ * @category Queries
+ */
+export interface LockOptions {
+	/** The tables whose rows are locked. @default {all tables of the query} */
+	of?: readonly TableBase[];
+	/** Leaves out rows that another transaction has locked. @default {false} */
+	skipLocked?: boolean;
+	/** Fails with the code `busy` instead of waiting for a lock. @default {false} */
+	noWait?: boolean;
+}
+/**
+ * A select. Immutable: each method returns a new one, and nothing runs until you call a method such
+ * as `find()`.
+ *
+ * @example
+ * ```ts
+ * import { asc, desc, integer, memory, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const scores = table("scores", { name: text(), points: integer() });
+ * await using db = memory();
+ * await db.createTables(scores);
+ * await db.insert(scores).values([{ name: "Bob", points: 3 }, { name: "Ada", points: 3 }, {
+ *   name: "Cy",
+ * }]).run();
+ *
+ * const best = db.select({ name: scores.name }).from(scores).orderBy(
+ *   desc(scores.points).nullsLast(),
+ *   asc(scores.name),
+ * ).limit(2);
+ * assertEquals(await best.find(), [{ name: "Ada" }, { name: "Bob" }]);
+ * ```
+ *
+ * @category Queries
+ */
+export declare class Select<F, S extends Scope, J extends boolean> extends SqlSource {
+	#private;
+	/** Programs call `db.select()`. */
+	constructor(executor: Executor, change?: Partial<SelectState>, base?: SelectState);
+	/**
+	 * Sets the table or subquery to read.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * assertEquals(await db.select().from(users).count(), 2);
+	 * ```
+	 */
+	from<T extends TableBase>(source: T): Select<F, {
+		[K in NameOf<T>]: RowOfSource<T>;
+	}, false>;
+	/**
+	 * Adds an inner join: only rows that match the condition are returned.
+	 *
+	 * @example
+	 * ```ts
+	 * import { alias, gt, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const next = alias(users, "next");
+	 * const result = await db.select().from(users).innerJoin(next, gt(next.id, users.id)).count();
+	 * assertEquals(result, 1);
+	 * ```
+	 */
+	innerJoin<T extends TableBase>(source: T, on: Sql): Select<F, S & {
+		[K in NameOf<T>]: RowOfSource<T>;
+	}, true>;
+	/**
+	 * Adds a left join: the joined table is `null` where no row matches.
+	 *
+	 * @example
+	 * ```ts
+	 * import { alias, gt, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const next = alias(users, "next");
+	 * const result = await db.select().from(users).leftJoin(next, gt(next.id, users.id)).count();
+	 * assertEquals(result, 2);
+	 * ```
+	 */
+	leftJoin<T extends TableBase>(source: T, on: Sql): Select<F, S & {
+		[K in NameOf<T>]: RowOfSource<T> | null;
+	}, true>;
+	/** Adds a right join: the earlier tables are `null` where no row matches. */
+	rightJoin<T extends TableBase>(source: T, on: Sql): Select<F, Nullable<S> & {
+		[K in NameOf<T>]: RowOfSource<T>;
+	}, true>;
+	/** Adds a full join: either side is `null` where no row matches. */
+	fullJoin<T extends TableBase>(source: T, on: Sql): Select<F, Nullable<S> & {
+		[K in NameOf<T>]: RowOfSource<T> | null;
+	}, true>;
+	/** Joins every row with every row. */
+	crossJoin<T extends TableBase>(source: T): Select<F, S & {
+		[K in NameOf<T>]: RowOfSource<T>;
+	}, true>;
+	/** Joins a query that reads the tables before it, once for each of their rows. PostgreSQL only. */
+	innerJoinLateral<T extends TableBase>(query: T, on?: Sql): Select<F, S & {
+		[K in NameOf<T>]: RowOfSource<T>;
+	}, true>;
+	/** {@linkcode innerJoinLateral}, with null where the query gives no row. */
+	leftJoinLateral<T extends TableBase>(query: T, on?: Sql): Select<F, S & {
+		[K in NameOf<T>]: RowOfSource<T> | null;
+	}, true>;
+	/**
+	 * Filters the rows. Several calls are combined with AND, and `undefined` is ignored.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const result = await db.select().from(users).where(eq(users.id, 1)).find();
+	 * assertEquals(result, [{ id: 1, name: "Ada" }]);
+	 * ```
+	 */
+	where(condition: Sql | undefined): Select<F, S, J>;
+	/**
+	 * Returns one row for each group. Replaces the expressions of an earlier call.
+	 *
+	 * @example
+	 * ```ts
+	 * import { count, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const groups = db.select({ n: count() }).from(users).groupBy(users.name);
+	 * assertEquals(await groups.find(), [{ n: 1 }, { n: 1 }]);
+	 * ```
+	 */
+	groupBy(...expressions: Sql[]): Select<F, S, J>;
+	/**
+	 * Filters the groups. Several calls are combined with AND.
+	 *
+	 * @example
+	 * ```ts
+	 * import { count, gt, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const names = db.select({ name: users.name }).from(users).groupBy(users.name);
+	 * assertEquals(await names.having(gt(count(), 1)).find(), []);
+	 * ```
+	 */
+	having(condition: Sql): Select<F, S, J>;
+	/**
+	 * Sorts the rows. Replaces the order of an earlier call.
+	 *
+	 * @example
+	 * ```ts
+	 * import { desc, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const result = await db.select({ id: users.id }).from(users).orderBy(desc(users.name)).find();
+	 * assertEquals(result, [{ id: 2 }, { id: 1 }]);
+	 * ```
+	 */
+	orderBy(...orders: (Sql | Order)[]): Select<F, S, J>;
+	/**
+	 * Limits the number of rows. Replaces the limit of an earlier call.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const result = await db.select({ id: users.id }).from(users).orderBy(users.id).limit(1).find();
+	 * assertEquals(result, [{ id: 1 }]);
+	 * ```
+	 */
+	limit(rows: number | Sql): Select<F, S, J>;
+	/**
+	 * Skips this many rows.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const result = await db.select({ id: users.id }).from(users).orderBy(users.id).offset(1).find();
+	 * assertEquals(result, [{ id: 2 }]);
+	 * ```
+	 */
+	offset(rows: number | Sql): Select<F, S, J>;
+	/**
+	 * Removes duplicate rows.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * await db.insert(users).values({ name: "Ada" }).run();
+	 * assertEquals(await db.select({ name: users.name }).from(users).distinct().count(), 2);
+	 * ```
+	 */
+	distinct(): Select<F, S, J>;
+	/**
+	 * Keeps the first row, by `orderBy()`, of those that agree in these expressions. Unlike PostgreSQL's
+	 * `DISTINCT ON`, the order need not begin with them.
+	 *
+	 * @example
+	 * ```ts
+	 * import { desc, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * await db.insert(users).values({ name: "Ada" }).run();
+	 * const latest = db.select({ id: users.id }).from(users)
+	 *   .distinctOn(users.name).orderBy(desc(users.id));
+	 * assertEquals(await latest.find(), [{ id: 3 }, { id: 2 }]);
+	 * ```
+	 */
+	distinctOn(...expressions: Sql[]): Select<F, S, J>;
+	/**
+	 * Reads from the primary rather than a replica, which may lag behind one's own writes.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * assertEquals(await db.select().from(users).onPrimary().count(), 2);
+	 * ```
+	 */
+	onPrimary(): Select<F, S, J>;
+	/**
+	 * Reads rows that were soft-deleted, too: of the given tables, or else of all.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open, table, timestamp } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const notes = table("notes", { deletedAt: timestamp() }, (t) => ({ softDelete: t.deletedAt }));
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(notes);
+	 * await db.insert(notes).values({ deletedAt: new Date() }).run();
+	 *
+	 * assertEquals(await db.select().from(notes).withDeleted().count(), 1);
+	 * ```
+	 */
+	withDeleted(...tables: TableBase[]): Select<F, S, J>;
+	/**
+	 * Locks the rows until the transaction ends, for readers that lock as well. SQLite has no row
+	 * locks, and needs none: its transactions start by locking the database for writers, so that the
+	 * clause is left out there, and nothing is ever waited for or skipped.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * await db.transaction(async (tx) => {
+	 *   const ada = await tx.select().from(users).where(eq(users.id, 1)).forUpdate().first();
+	 *   assertEquals(ada?.name, "Ada");
+	 * });
+	 * ```
+	 */
+	forUpdate(options?: LockOptions): Select<F, S, J>;
+	/** {@linkcode forUpdate}, but lets foreign keys to the rows be checked. */
+	forNoKeyUpdate(options?: LockOptions): Select<F, S, J>;
+	/** Locks the rows against changes only: others may share the lock. On SQLite like {@linkcode forUpdate}. */
+	forShare(options?: LockOptions): Select<F, S, J>;
+	/** {@linkcode forShare}, but allows changes that leave the key as it is. */
+	forKeyShare(options?: LockOptions): Select<F, S, J>;
+	/**
+	 * Returns the rows of both queries, without duplicates. In all set operations, fields are matched by name if both sides have
+	 * the same names, and otherwise by position. `orderBy()`, `limit()` and `offset()` then apply to
+	 * the whole result. To filter, join or group it, name it with `as()` and select from that.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const ids = db.select({ id: users.id }).from(users);
+	 * assertEquals(await ids.union(ids.where(eq(users.id, 1))).count(), 2);
+	 * ```
+	 */
+	union(other: Select<F, S, J> | SqlSource): Select<F, S, J>;
+	/**
+	 * Returns the rows of both queries, with duplicates.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const ids = db.select({ id: users.id }).from(users);
+	 * assertEquals(await ids.unionAll(ids.where(eq(users.id, 1))).count(), 3);
+	 * ```
+	 */
+	unionAll(other: Select<F, S, J> | SqlSource): Select<F, S, J>;
+	/**
+	 * Returns the rows that both queries have.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const ids = db.select({ id: users.id }).from(users);
+	 * assertEquals(await ids.intersect(ids.where(eq(users.id, 1))).count(), 1);
+	 * ```
+	 */
+	intersect(other: Select<F, S, J> | SqlSource): Select<F, S, J>;
+	/**
+	 * Returns the rows that the other query lacks.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const ids = db.select({ id: users.id }).from(users);
+	 * assertEquals(await ids.except(ids.where(eq(users.id, 1))).count(), 1);
+	 * ```
+	 */
+	except(other: Select<F, S, J> | SqlSource): Select<F, S, J>;
+	/**
+	 * Gives the query a name, to select from it or to join it; for `with()` as well.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const first = db.select().from(users).where(eq(users.id, 1)).as("first");
+	 * assertEquals(await db.select({ name: first.name }).from(first).find(), [{ name: "Ada" }]);
+	 * ```
+	 */
+	as<const N extends string>(name: N): Subquery<N, ResultOf<F, S, J, string>>;
+	/** The statement, as a piece of another. */
+	toSql(): Sql;
+	/**
+	 * Returns the SQL `text` and its `parameters`, without running it.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 *
+	 * const result = db.select().from(users).where(eq(users.name, "Ada")).compile().parameters;
+	 * assertEquals(result, ["Ada"]);
+	 * ```
+	 */
+	compile(): CompiledQuery;
+	/**
+	 * Runs the query, and returns all rows.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const result = await db.select({ id: users.id }).from(users).orderBy(users.id).find();
+	 * assertEquals(result, [{ id: 1 }, { id: 2 }]);
+	 * ```
+	 */
+	find(options?: DeadlineOptions): Promise<ResultOf<F, S, J>[]>;
+	/**
+	 * Runs the query, and returns its first row, or `undefined`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const result = await db.select().from(users).orderBy(users.id).first();
+	 * assertEquals(result, { id: 1, name: "Ada" });
+	 * ```
+	 */
+	first(options?: DeadlineOptions): Promise<ResultOf<F, S, J> | undefined>;
+	/**
+	 * Runs the query, and returns its first row, which must exist.
+	 *
+	 * @throws {DatabaseError} With code `not_found` if there is no row.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values({ id: 1 }).run();
+	 *
+	 * assertEquals(await db.select().from(users).where(eq(users.id, 1)).firstOrThrow(), { id: 1 });
+	 * ```
+	 */
+	firstOrThrow(options?: DeadlineOptions): Promise<ResultOf<F, S, J>>;
+	/**
+	 * One page of the rows, with cursors for the pages around it. Paging neither skips nor repeats a
+	 * row when others are added or removed, or when sort keys are equal or NULL. With an index on
+	 * sort keys that are never NULL, a late page costs as much as the first.
+	 *
+	 * A cursor is text that fits into a URL. It holds its row's sort keys, unencrypted.
+	 *
+	 * The primary key breaks ties; for a view or a subquery, name unique columns in `key`. The index
+	 * should end with the primary key.
+	 *
+	 * @throws {DatabaseError} With code `bad_value` if a cursor is damaged or belongs to another order,
+	 * and `bad_query` if nothing tells the rows apart, or the query has a limit, an offset or a lock.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const sorted = db.select({ id: users.id }).from(users).orderBy(users.name);
+	 * const { next } = await sorted.page({ limit: 1 });
+	 * assertEquals((await sorted.page({ limit: 1, after: next })).rows, [{ id: 2 }]);
+	 * ```
+	 */
+	page(options: PageOptions): Promise<Page<ResultOf<F, S, J>>>;
+	/**
+	 * Counts the query's rows.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * assertEquals(await db.select().from(users).count(), 2);
+	 * ```
+	 */
+	count(options?: DeadlineOptions): Promise<number>;
+	/**
+	 * Reads the rows in batches. Ending the loop early frees what the query holds.
+	 *
+	 * On SQLite, a loop over `stream()` may write to the table that it reads. The first such write
+	 * copies the remaining rows, up to 16 GiB, so give the query a `limit()` if you will leave the
+	 * loop early.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * let sum = 0;
+	 * for await (const { id } of db.select().from(users).stream()) sum += id;
+	 * assertEquals(sum, 3);
+	 * ```
+	 */
+	stream(options?: StreamOptions): AsyncIterableIterator<ResultOf<F, S, J>>;
+	/**
+	 * Returns the query plan, with a line for each step, indented by depth.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, table, text } from "@groundwork/std/orm";
+	 * import { assertStringIncludes } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 *
+	 * const [step] = await db.select().from(users).explain();
+	 * assertStringIncludes(step!, "SCAN");
+	 * ```
+	 */
+	explain(options?: DeadlineOptions): Promise<string[]>;
+	/**
+	 * Compiles it for repeated use, with named placeholders open.
+	 *
+	 * @example
+	 * ```ts
+	 * import { eq, integer, open, placeholder, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const users = table("users", { id: integer().primaryKey(), name: text() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(users);
+	 * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+	 *
+	 * const byId = db.select().from(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+	 * assertEquals(await byId.first({ id: 1 }), { id: 1, name: "Ada" });
+	 * ```
+	 */
+	prepare(): PreparedQuery<ResultOf<F, S, J>>;
+}
+/**
+ * A value that is sent beside the statement, never inside its text.
+ *
+ * @category Expressions
+ */
+export interface Parameter {
+	/** The kind of chunk. */
+	readonly type: "parameter";
+	/** The value. */
+	readonly value: unknown;
+	/** How it is stored. */
+	readonly kind: ValueKind | undefined;
+	/** Whether it has one number wherever it stands, so that the database sees the same expression. */
+	readonly shared?: boolean;
+	/** The expression that it is assigned to or compared with, for errors. */
+	readonly target?: Sql;
+}
+/**
+ * A value that is given when a prepared query runs.
+ *
+ * @category Expressions
+ */
+export interface NamedPlaceholder {
+	/** The kind of chunk. */
+	readonly type: "placeholder";
+	/** Its name. */
+	readonly name: string;
+	/** How its value is stored. */
+	readonly kind: ValueKind | undefined;
+	/** Computes its value, in place of the caller. */
+	readonly make?: () => unknown;
+	/** Converts its value, other than null, to the one that is stored. */
+	readonly write?: (content: unknown) => unknown;
+	/** The expression that it is assigned to or compared with, for errors. */
+	readonly target?: Sql;
+}
+/**
+ * Many values that are sent as one.
+ *
+ * @category Expressions
+ */
+export interface ParameterList {
+	/** The kind of chunk. */
+	readonly type: "list";
+	/** The values. */
+	readonly values: readonly unknown[];
+	/** How they are stored. */
+	readonly kind: ValueKind | undefined;
+	/** Whether the test is `NOT IN`. */
+	readonly negated: boolean;
+	/** The expression that it is assigned to or compared with, for errors. */
+	readonly target?: Sql;
+}
+/**
+ * One or more names, joined by dots.
+ *
+ * @category Expressions
+ */
+export interface Identifier {
+	/** The kind of chunk. */
+	readonly type: "identifier";
+	/** The names, unquoted. */
+	readonly names: readonly string[];
+	/** The column behind it, where other programs may have stored values in another form. */
+	readonly stored?: StoredColumn;
+}
+/**
+ * The place of a table in the database.
+ *
+ * @category Expressions
+ */
+export interface TableName {
+	/** Its name. */
+	readonly name: string;
+	/** Its schema; the connection's own by default. */
+	readonly schema?: string | undefined;
+}
+/**
+ * A column as it is stored, whatever alias its table has in a statement.
+ *
+ * @category Expressions
+ */
+export interface StoredColumn {
+	/** Its table. */
+	readonly table: TableName;
+	/** Its name. */
+	readonly name: string;
+	/** The kind of its values. */
+	readonly kind: ValueKind;
+	/** The digits after the point, of a decimal that has a scale. */
+	readonly scale?: number | undefined;
+	/** Whether the database computes values for it, by a default or as a generated column. */
+	readonly isComputed?: boolean;
+}
+/**
+ * Text that depends on the dialect.
+ *
+ * @category Expressions
+ */
+export interface DialectText {
+	/** The kind of chunk. */
+	readonly type: "dialect";
+	/** Gives the text. When a statement is compiled, it also gets all parts, and its own index. */
+	readonly render: (dialect: Dialect, chunks?: readonly SqlChunk[], at?: number) => string;
+	/** What a table's definition has in place of the `length` parts that start with this one. */
+	readonly inDefinition?: {
+		readonly length: number;
+		readonly chunks: readonly SqlChunk[];
+	};
+}
+/**
+ * A part of a statement.
+ *
+ * @category Expressions
+ */
+export type SqlChunk = string | Parameter | ParameterList | NamedPlaceholder | Identifier | DialectText;
+/**
+ * Something that can stand in a statement as a whole: a query in parentheses. A class, since data
+ * with a method of that name must stay data.
+ *
+ * @see {@linkcode exists} for an example.
+ *
+ * @category Expressions
+ */
+export declare abstract class SqlSource {
+	/** The piece. */
+	abstract toSql(): Sql;
+}
+/**
+ * A statement as a driver gets it.
+ *
+ * @category Expressions
+ */
+export interface CompiledQuery {
+	/** The text, with the dialect's placeholders. */
+	readonly text: string;
+	/** One value for each placeholder. */
+	readonly parameters: readonly DriverValue[];
+}
+/**
+ * A statement whose named placeholders are still open.
+ *
+ * @category Expressions
+ */
+export interface CompiledTemplate {
+	/** The text, with the dialect's placeholders. */
+	readonly text: string;
+	/** Fills in the placeholders. */
+	bind(values: Readonly<Record<string, unknown>>): CompiledQuery;
+}
+/**
+ * A piece of SQL: text, names and values, kept apart until it is compiled for a dialect. Immutable.
+ * `T` is the type of its value where it is an expression.
+ *
+ * @see {@linkcode sql} for an example.
+ *
+ * @category Expressions
+ */
+export declare class Sql<T = unknown> {
+	/** Never set: it carries the type only. */
+	readonly valueType: T;
+	/** The parts. */
+	readonly chunks: readonly SqlChunk[];
+	/** How the value is read from a row; as the driver gives it where it is not set. */
+	readonly kind: ValueKind | undefined;
+	/** The conversion to a type of the program's, where there is one. */
+	readonly codec: Codec | undefined;
+	/** Makes a piece of SQL; programs write {@linkcode sql} instead. */
+	constructor(chunks: readonly SqlChunk[], kind?: ValueKind, codec?: Codec);
+	/**
+	 * Compiles the piece.
+	 *
+	 * @throws {DatabaseError} With code `bad_value` or `bad_query` if a value does not fit or a named
+	 * placeholder is open.
+	 */
+	compile(dialect: Dialect): CompiledQuery;
+	/** Compiles everything but the values of named placeholders. */
+	prepare(dialect: Dialect): CompiledTemplate;
+	/** Returns a copy whose column names have no table name, as constraints need them. */
+	unqualified(): Sql<T>;
+	/**
+	 * Says how the value is read from a row.
+	 *
+	 * @example
+	 * ```ts
+	 * import { integer, open, sql, table } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const items = table("items", { qty: integer() });
+	 * await using db = open("sqlite::memory:");
+	 * await db.createTables(items);
+	 * await db.insert(items).values({ qty: 3 }).run();
+	 *
+	 * const isOdd = sql<boolean>`${items.qty} % 2 = 1`.reads("boolean");
+	 * assertEquals(await db.select({ isOdd }).from(items).find(), [{ isOdd: true }]);
+	 * ```
+	 */
+	reads<U = T>(kind: ValueKind): Sql<U>;
+}
+/**
+ * The names of the tables that an expression is known to read.
+ *
+ * @internal
+ */
+export type TablesOf<E> = E extends {
+	readonly table: infer N extends string;
+} ? N : keyof E extends infer Key ? Key extends `~${infer N}` ? N : never : never;
+/**
+ * `null` if one of the operands may be. One that could be anything says nothing.
+ *
+ * @internal
+ */
+type NullOf<Operands> = SqlSource extends Operands ? never : Operands extends Sql<infer T> ? unknown extends T ? never : Extract<T, null> : never;
+/**
+ * An expression that is NULL where one of its operands is, also by an outer join. The marks of its
+ * tables are optional, so that it stays interchangeable with any other of its type.
+ *
+ * @category Expressions
+ */
+export type Derived<T, Operands> = Sql<T | NullOf<Operands>> & {
+	readonly [N in TablesOf<Operands> as string extends N ? never : `~${N}`]?: true;
+};
+/**
+ * Stands for a value that is given when a prepared query runs.
+ *
+ * @example
+ * ```ts
+ * import { eq, integer, memory, placeholder, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text() });
+ * await using db = memory();
+ * await db.createTables(users);
+ *
+ * const add = db.insert(users).values({ name: placeholder<string>("name") }).prepare();
+ * const byId = db.select().from(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+ * await add.run({ name: "Ada" });
+ * assertEquals(await byId.first({ id: 1 }), { id: 1, name: "Ada" });
+ * ```
+ *
+ * @category Expressions
+ */
+export declare function placeholder<T = unknown>(name: string, kind?: ValueKind): Sql<T>;
+/**
+ * A name in the statement's text, quoted for the dialect: a table or a column that is not a
+ * model's.
+ *
+ * @example
+ * ```ts
+ * import { identifier, join, raw, sql, sqliteDialect, value } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const ids = join([1, 2].map((id) => value(id)));
+ * const query = sql`SELECT * FROM ${identifier("users")} WHERE id IN (${ids}) ${raw("LIMIT 5")}`;
+ * assertEquals(
+ *   query.compile(sqliteDialect).text,
+ *   'SELECT * FROM "users" WHERE id IN (?, ?) LIMIT 5',
+ * );
+ * ```
+ *
+ * @category Expressions
+ */
+export declare function identifier(...names: string[]): Sql;
+/**
+ * Makes a parameter of a value. A piece of SQL is returned as it is.
+ *
+ * @see {@linkcode identifier} for an example.
+ *
+ * @category Expressions
+ */
+export declare function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql<T>;
+/**
+ * Text that is pasted into the statement as it is. Never pass it user input.
+ *
+ * @see {@linkcode identifier} for an example.
+ *
+ * @category Expressions
+ */
+export declare function raw(text: string): Sql;
+/**
+ * Joins pieces with a separator between them.
+ *
+ * @see {@linkcode identifier} for an example.
+ *
+ * @category Expressions
+ */
+export declare function join(pieces: Iterable<Sql>, separator?: string): Sql;
 /**
  * Options of {@linkcode sqlite}.
  *
@@ -3829,6 +6637,118 @@ export declare function sqlite(path: string, options?: SqliteDatabaseOptions): D
  */
 export declare function memory(options?: SqliteDatabaseOptions): Database;
 /**
+ * The request that {@linkcode runInProcess} sends to its process.
+ *
+ * @category Drivers
+ */
+export interface ProcessRequest {
+	/** The database's file. */
+	readonly path: string;
+	/** One statement. */
+	readonly text: string;
+	/** The most rows that are read. */
+	readonly maxRows: number;
+	/** The most characters, or bytes, of a cell. */
+	readonly maxCellLength: number;
+	/** Whether writes are refused. */
+	readonly readOnly: boolean;
+	/** Whether the result has `types`. */
+	readonly types?: boolean;
+}
+/**
+ * The result of a statement.
+ *
+ * @category Drivers
+ */
+export interface ProcessAnswer {
+	/** The columns' names. */
+	readonly columns: readonly string[];
+	/** The rows; every cell as text, or null. */
+	readonly rows: readonly (readonly (string | null)[])[];
+	/** The storage class of each cell, as SQLite's `typeof()` names it; only with the option `types`. */
+	readonly types?: readonly (readonly string[])[];
+	/** How many rows were changed, or read. */
+	readonly changes: number;
+	/** Whether there were more rows than `maxRows`. */
+	readonly isCut: boolean;
+}
+/**
+ * Options of {@linkcode runInProcess}.
+ *
+ * @category Drivers
+ */
+export interface RunInProcessOptions {
+	/** How long the statement may run once its process has started, in milliseconds; 5,000 by default. */
+	timeoutMs?: number;
+	/** The most rows; 1,000 by default. */
+	maxRows?: number;
+	/** The most characters, or bytes, of a cell; 1,000 by default. */
+	maxCellLength?: number;
+	/** Refuses writes; `false` by default. */
+	readOnly?: boolean;
+	/** Also returns the type of each cell; `false` by default. */
+	types?: boolean;
+	/** Cancels the statement. @default {none} */
+	signal?: AbortSignal;
+}
+/**
+ * Runs one statement on a SQLite file in a process of its own, which is killed when its time is up:
+ * `node:sqlite` has no other way to end a statement in progress, and ending a worker leaves it running.
+ * For statements of unknown cost, such as those that a person types. SQLite may take 256 MiB there.
+ * A killed statement leaves the file as it was. Cost: starting a process, about 0.1 s.
+ *
+ * Needs `--allow-run` for Deno itself, besides `--allow-read`; the process may read and write in the
+ * file's folder only. `ATTACH` and `VACUUM`, which reach other files, are refused. It is not available in a bundle.
+ *
+ * @throws {DatabaseError} What the database reports; with code `aborted` when the time is up.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals, assertRejects } from "@std/assert";
+ * import { DatabaseError, runInProcess, sqlite } from "@groundwork/std/orm";
+ *
+ * const folder = await Deno.makeTempDir();
+ * const path = `${folder}/a.db`;
+ * await using db = sqlite(path);
+ * await db.script("CREATE TABLE t (a); INSERT INTO t VALUES (1), (2)");
+ * const { columns, rows, isCut } = await runInProcess(path, "SELECT a FROM t", { maxRows: 1 });
+ * assertEquals({ columns, rows, isCut }, { columns: ["a"], rows: [["1"]], isCut: true });
+ *
+ * const endless = "WITH RECURSIVE c (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c) SELECT count(*) FROM c";
+ * await assertRejects(() => runInProcess(path, endless, { timeoutMs: 500 }), DatabaseError, "0.5 s");
+ * await Deno.remove(folder, { recursive: true });
+ * ```
+ *
+ * @category Drivers
+ */
+export declare function runInProcess(path: string, text: string, options?: RunInProcessOptions): Promise<ProcessAnswer>;
+/**
+ * SQL as a template: every value becomes a parameter, pieces of SQL nest, and placeholders are
+ * numbered when the whole is compiled. A table is written as in a FROM clause, with its alias;
+ * soft-deleted rows are not filtered out.
+ *
+ * SQLite stores decimals, times and JSON as text. Where that may change the result, the SQL is
+ * corrected, or fails with `bad_query`. A bare name is looked up in the tables of the query. A whole
+ * statement is SQLite's own SQL, except for each `${table.column}` in it. All other SQL runs as
+ * it is written. An array stands for a list after `IN`, and in `= ANY(…)` and `<> ALL(…)`.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { sql, sqliteDialect } from "@groundwork/std/orm";
+ *
+ * const name = "Robert'); DROP TABLE students;--";
+ * const condition = sql`name = ${name}`;
+ * const { text, parameters } = sql`SELECT 1 WHERE ${condition} AND age > ${30}`
+ *   .compile(sqliteDialect);
+ * assertEquals(text, "SELECT 1 WHERE name = ? AND age > ?");
+ * assertEquals(parameters, [name, 30n]);
+ * ```
+ *
+ * @category Expressions
+ */
+export declare function sql<T = unknown>(strings: TemplateStringsArray, ...values: readonly unknown[]): Sql<T>;
+/**
  * The dialect of SQLite. Booleans are stored as 0 and 1, timestamps as ISO 8601 text in UTC with
  * milliseconds (which sorts by time), decimals and JSON as text. Decimals are compared, sorted and
  * summed by functions that the driver adds.
@@ -3836,9 +6756,119 @@ export declare function memory(options?: SqliteDatabaseOptions): Database;
  * @category Drivers
  */
 export declare const sqliteDialect: Dialect;
+/**
+ * Options of a SQLite database.
+ *
+ * @category Drivers
+ */
+export interface SqliteOptions {
+	/** Refuses writes; the file must exist. `false` by default. */
+	readOnly?: boolean;
+	/** Whether a file that does not exist is made; `true` by default. */
+	create?: boolean;
+	/** How long to wait for another process' lock, in milliseconds; 5,000 by default. */
+	busyTimeoutMs?: number;
+	/**
+	 * How long a caller waits for one transaction of this database to end before it fails with code
+	 * `busy`, in milliseconds; 10,000 by default, and 0 for no limit.
+	 */
+	waitTimeoutMs?: number;
+	/** Whether foreign keys are enforced; `true` by default. */
+	foreignKeys?: boolean;
+	/** SQL functions by their names. They cannot be passed to `workers`. @default {none} */
+	functions?: Readonly<Record<string, (...values: never[]) => string | number | bigint | Uint8Array | null>>;
+}
+/**
+ * SQLite through `node:sqlite`: one connection, in this thread. A statement blocks the event loop
+ * while it runs; a query in progress cannot be interrupted. Files are opened in WAL mode.
+ *
+ * @example
+ * ```ts
+ * import { Database, sql, SqliteDriver } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using db = new Database(new SqliteDriver(":memory:"));
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ * ```
+ *
+ * @category Drivers
+ */
+export declare class SqliteDriver implements Driver {
+	#private;
+	/** {@linkcode sqliteDialect}. */
+	readonly dialect: typeof sqliteDialect;
+	/**
+	 * Opens a file, or a database in memory for `:memory:`.
+	 *
+	 * @throws {DatabaseError} With code `connection` if it cannot be opened.
+	 */
+	constructor(path: string, options?: SqliteOptions);
+	/** Waits for a session of its own. */
+	acquire(signal?: AbortSignal): Promise<DriverConnection>;
+	/** Refuses a script that leaves its transaction open. */
+	checkScript(text: string): void;
+	/** Runs one statement, at once where no transaction is in progress. */
+	execute(query: CompiledQuery, options: DriverQueryOptions): DriverResult | Promise<DriverResult>;
+	/** Reads rows a batch at a time, as they were when the first batch was read. */
+	stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+	/** Copies the database to a file by SQLite's online backup, once no transaction is open. */
+	backup(path: string): Promise<void>;
+	/** Waits for the transaction in progress, then closes the file. */
+	close(): Promise<void>;
+}
+/**
+ * SQLite in worker threads, so that a statement does not block the event loop. The first worker
+ * writes: transactions and everything that is not a plain SELECT go to it, in the order of the calls.
+ * The others only read; a SELECT outside of a transaction goes to the one that has least to do, and
+ * sees what was committed before. Statements whose answers are not awaited one by one are therefore
+ * ordered among writers only. A statement in progress cannot be interrupted, not even by ending its
+ * worker.
+ *
+ * Once there are temporary tables or attached databases, the first worker reads as well.
+ * If workers cannot be started, as in a bundle, one connection in this thread does all the work.
+ *
+ * @example
+ * ```ts
+ * import { Database, sql, SqliteWorkerDriver } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * const db = new Database(new SqliteWorkerDriver(`${folder}/app.db`, { workers: 1 }));
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ *
+ * await db.close();
+ * await Deno.remove(folder, { recursive: true });
+ * ```
+ *
+ * @category Drivers
+ */
+export declare class SqliteWorkerDriver implements Driver {
+	#private;
+	/** {@linkcode sqliteDialect}. */
+	readonly dialect: typeof sqliteDialect;
+	/**
+	 * Starts nothing yet: the workers start at the first statement.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` if `workers` is not an integer from 1 to 64.
+	 */
+	constructor(path: string, options: SqliteOptions & {
+		workers: number;
+	});
+	/** Refuses a script that leaves its transaction open. */
+	checkScript(text: string): void;
+	/** Waits for the writing worker's session. */
+	acquire(signal?: AbortSignal): Promise<DriverConnection>;
+	/** Runs one statement on the worker that it belongs to. */
+	execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult>;
+	/** Reads rows a batch at a time, on a reading worker where there is one. */
+	stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+	/** Copies the database to a file, once no transaction is open. */
+	backup(path: string): Promise<void>;
+	/** Waits for the transaction in progress, then closes the file and ends the workers. */
+	close(): Promise<void>;
+}
 /** A row, the new values of an update, or the values of named placeholders. */
 export type NamedValues = Readonly<Record<string, unknown>>;
-import { type CompiledTemplate } from "./_shared_8.d.ts";
 /** A compiled statement that adapts to the values in the columns that it reads. */
 export declare class CheckedTemplate {
 	#private;
@@ -3886,11 +6916,430 @@ export interface Selection {
  * @category Queries
  */
 export type Outcome<Row> = [Row] extends [never] ? number : Row[];
-import type { Actor } from "./_shared_3.d.ts";
-import type { DriverConnection } from "./_shared_3.d.ts";
-import type { StreamQueryOptions } from "./_shared_3.d.ts";
-import { Session } from "./_shared_7.d.ts";
-import { type TransactionOptions } from "./_shared_7.d.ts";
+/**
+ * The property under which a table keeps its description, out of the way of the columns' names.
+ *
+ * @category Tables and columns
+ */
+export declare const TABLE: unique symbol;
+/**
+ * The columns of a table as they are declared.
+ *
+ * @category Tables and columns
+ */
+export type ColumnMap = {
+	[name: string]: ColumnBuilder<unknown, InsertMode>;
+};
+/**
+ * An index.
+ *
+ * @category Tables and columns
+ */
+export interface IndexDefinition {
+	/**
+	 * Its name. An index on an expression needs one.
+	 *
+	 * @default {made of the names of the table and the columns}
+	 */
+	name?: string;
+	/**
+	 * Its columns or expressions, each with an order if it needs one: `desc(t.createdAt)`. On
+	 * PostgreSQL, plain SQL may end in an operator class: ``sql`${t.title} gin_trgm_ops` ``.
+	 */
+	columns: readonly (Sql | Order)[];
+	/** Whether it is a unique index. */
+	unique?: boolean;
+	/** The condition of a partial index. */
+	where?: Sql;
+	/**
+	 * PostgreSQL's index method, such as `gin` or `brin`. SQLite makes an ordinary index.
+	 *
+	 * @default {"btree"}
+	 */
+	using?: string;
+	/** Further columns that PostgreSQL stores in the index. SQLite leaves them out. @default {none} */
+	include?: readonly Column[];
+	/**
+	 * Makes a generated migration build it without blocking writes to an existing table of
+	 * PostgreSQL, after the migration's other changes are committed.
+	 *
+	 * @default {false}
+	 */
+	concurrently?: boolean;
+}
+/**
+ * The privileges of PostgreSQL's roles on a table or a view, by the roles' names. `public` is every
+ * role.
+ *
+ * @category Tables and columns
+ */
+export type Grants = Readonly<Record<string, readonly ("select" | "insert" | "update" | "delete" | "truncate" | "references" | "trigger")[]>>;
+/**
+ * A foreign key of several columns.
+ *
+ * @category Tables and columns
+ */
+export interface ForeignKeyDefinition {
+	/** The columns in this table. */
+	columns: readonly Column[];
+	/**
+	 * The referenced columns, one for each of `columns`. A function, since tables may point at each
+	 * other.
+	 */
+	references: () => readonly Column[];
+	/** How it behaves. */
+	options?: ReferenceOptions;
+}
+/**
+ * A policy of row-level security, as {@linkcode policy} makes it.
+ *
+ * @category Tables and columns
+ */
+export interface Policy {
+	/** Its name, which is unique within its table. */
+	readonly name: string;
+	/** Returns the clauses that follow the table's name in its `CREATE POLICY`. */
+	clauses(): Sql;
+}
+/**
+ * Options of a view on PostgreSQL. If one is left out, migrations keep what the database has, unless
+ * an earlier model turned it on. SQLite ignores `grants` and refuses the others; see
+ * {@linkcode allowUnguarded}.
+ *
+ * @category Tables and columns
+ */
+export interface ViewOptions {
+	/**
+	 * Applies the privileges and policies of the role that reads the view. Otherwise those of its
+	 * owner apply, who usually sees every row. Needs PostgreSQL 15.
+	 *
+	 * @default {on if the view reads a table with row-level security, also through another view}
+	 */
+	securityInvoker?: boolean;
+	/**
+	 * Filters the view's rows before a query's own functions can see them.
+	 *
+	 * @default {as the database has it}
+	 */
+	securityBarrier?: boolean;
+	/**
+	 * Refuses to write a row that the view would not show: by its own condition (`local`), or also by
+	 * those of the views that it reads (`cascaded`).
+	 *
+	 * @default {as the database has it}
+	 */
+	checkOption?: "local" | "cascaded" | false;
+	/** The privileges to grant; see {@linkcode TableOptions.grants}. @default {none} */
+	grants?: Grants;
+}
+/**
+ * Options that apply to a whole table.
+ *
+ * @category Tables and columns
+ */
+export interface TableOptions {
+	/**
+	 * The schema that holds the table, such as `auth` for `auth.users`. On SQLite, the name of an
+	 * attached database.
+	 *
+	 * @default {the connection's schema}
+	 */
+	schema?: string;
+	/**
+	 * The primary key, where it has several columns.
+	 *
+	 * @default {the column with `primaryKey()`, if any}
+	 */
+	primaryKey?: readonly Column[];
+	/** Unique constraints, each a list of columns. @default {none} */
+	uniques?: readonly (readonly Column[])[];
+	/** The indexes. @default {none} */
+	indexes?: readonly IndexDefinition[];
+	/** Conditions by their constraint's name. @default {none} */
+	checks?: Readonly<Record<string, Sql>>;
+	/** Foreign keys of several columns. @default {none} */
+	foreignKeys?: readonly ForeignKeyDefinition[];
+	/**
+	 * A timestamp column that a delete sets instead of removing the row. Selects, updates and
+	 * deletes then leave out such rows.
+	 *
+	 * @default {a delete removes the row}
+	 */
+	softDelete?: Column;
+	/** An integer column that every update adds one to. @default {none} */
+	version?: Column;
+	/**
+	 * Turns PostgreSQL's row-level security on or off. While it is on, a role reaches only the rows
+	 * that a policy allows. SQLite refuses it; see {@linkcode allowUnguarded}.
+	 *
+	 * @default {on with `policies` or `forceRowSecurity`, and otherwise as the database has it}
+	 */
+	rowSecurity?: boolean;
+	/**
+	 * Applies row-level security to the table's owner too. A superuser always bypasses it.
+	 *
+	 * @default {as the database has it}
+	 */
+	forceRowSecurity?: boolean;
+	/** The table's policies. Migrations keep further ones that were written by hand. @default {none} */
+	policies?: readonly Policy[];
+	/**
+	 * The privileges to grant on PostgreSQL: `{ app: ["select", "insert"] }`. The roles must exist.
+	 * Migrations revoke only what a model once granted. SQLite has no roles, and ignores this.
+	 *
+	 * @default {none}
+	 */
+	grants?: Grants;
+}
+/**
+ * The description of a table, of an alias of one, or of a subquery.
+ *
+ * @category Tables and columns
+ */
+export interface TableInfo {
+	/** The name in the database. */
+	readonly name: string;
+	/** The name in the statement: the alias where there is one. */
+	readonly alias: string;
+	/** The columns by their properties' names. */
+	readonly columns: ReadonlyMap<string, Column>;
+	/** The options that apply to the whole table. */
+	readonly options: TableOptions;
+	/** The query behind it, if it is not a table. */
+	readonly source?: Sql;
+	/** Whether that query reads itself. */
+	readonly recursive?: boolean;
+	/** Set for a view: its query, unless it is managed elsewhere. */
+	readonly view?: {
+		readonly query: Sql | undefined;
+		readonly options?: ViewOptions | undefined;
+	};
+	/** Whether SQLite may create it without its guards. */
+	readonly allowsUnguarded?: boolean;
+}
+/**
+ * The base type of all tables, whatever their columns.
+ *
+ * @category Tables and columns
+ */
+export interface TableBase<N extends string = string, C extends ColumnMap = ColumnMap> {
+	/** The description. */
+	readonly [TABLE]: TableInfo & {
+		readonly types?: {
+			readonly name: N;
+			readonly columns: C;
+		};
+	};
+}
+/**
+ * A table: each column is a property. Annotate a model that you publish with it:
+ * `Table<"users", { id: ColumnBuilder<number, "default">; name: ColumnBuilder<string, "required"> }>`.
+ *
+ * @category Tables and columns
+ */
+export type Table<N extends string, C extends ColumnMap> = TableBase<N, C> & {
+	readonly [K in keyof C]: Column<C[K]["valueType"], N, AlsoTaken<C[K]>>;
+};
+/**
+ * A table's name as a type.
+ *
+ * @category Tables and columns
+ */
+export type NameOf<T extends TableBase> = T extends TableBase<infer N, ColumnMap> ? N : never;
+/**
+ * The declared columns of a table.
+ *
+ * @category Tables and columns
+ */
+export type ColumnsOf<T extends TableBase> = T extends TableBase<string, infer C> ? C : never;
+/**
+ * A row of a table as a select gives it.
+ *
+ * @category Tables and columns
+ */
+export type InferSelect<T extends TableBase> = RowOf<ColumnsOf<T>>;
+/**
+ * A row of these columns.
+ *
+ * @category Tables and columns
+ */
+export type RowOf<C extends ColumnMap> = {
+	[K in keyof C]: C[K]["valueType"];
+};
+/**
+ * The names of the columns that have this {@linkcode InsertMode}.
+ *
+ * @category Tables and columns
+ */
+export type KeysOf<C extends ColumnMap, M extends InsertMode> = {
+	[K in keyof C]: C[K]["insertMode"] extends M ? K : never;
+}[keyof C];
+/**
+ * A row of these columns as an insert takes it. Each value may also be an `Expression`.
+ *
+ * @category Tables and columns
+ */
+export type InsertOf<C extends ColumnMap, Expression = Sql> = {
+	[K in KeysOf<C, "required">]: C[K]["valueType"] | Expression;
+} & {
+	[K in KeysOf<C, "optional" | "default">]?: C[K]["valueType"] | Expression;
+};
+/**
+ * The values of a new row of a table. An insert also takes expressions: see {@linkcode InsertOf}.
+ *
+ * @category Tables and columns
+ */
+export type InferInsert<T extends TableBase> = InsertOf<ColumnsOf<T>, never>;
+/**
+ * New values of these columns.
+ *
+ * @category Tables and columns
+ */
+export type UpdateOf<C extends ColumnMap> = {
+	[K in KeysOf<C, "required" | "optional" | "default">]?: C[K]["valueType"] | Sql;
+};
+/**
+ * The values that an update of a table may set.
+ *
+ * @category Tables and columns
+ */
+export type InferUpdate<T extends TableBase> = UpdateOf<ColumnsOf<T>>;
+/**
+ * The values of an insert or an update, with the other types that the table's columns take.
+ *
+ * @internal
+ */
+export type Written<Values, T extends TableBase> = OrUndefined<Values> | OrUndefined<{
+	[K in keyof Values]: Values[K] | AlsoTaken<ColumnsOf<T>[K & keyof ColumnsOf<T>]>;
+}>;
+/**
+ * Values whose optional properties may be `undefined`, also under `exactOptionalPropertyTypes`.
+ *
+ * @internal
+ */
+export type OrUndefined<Values> = Values | {
+	[K in keyof Values]: Values[K] | (undefined extends Values[K] ? undefined : never);
+};
+/**
+ * The columns as the options of their table get them, each with its property's name in its type.
+ *
+ * @internal
+ */
+type KeyedColumns<N extends string, C extends ColumnMap> = {
+	readonly [K in keyof C]: Column<C[K]["valueType"], N, AlsoTaken<C[K]>> & {
+		readonly key: K;
+	};
+};
+/**
+ * The columns of a table whose options make those named `F` foreign keys, which are never numbered.
+ *
+ * @internal
+ */
+type WithReferences<C extends ColumnMap, F> = [F] extends [never] ? C : string extends F ? C : {
+	[K in keyof C]: [K, C[K]["keyRole"]] extends [F, "numbered"] ? ColumnBuilder<C[K]["valueType"], "required"> : C[K];
+};
+/**
+ * Declares a table. It allocates one object for each column.
+ *
+ * Other programs may write to a SQLite file, so there a table's checks, defaults and generated
+ * columns are translated into SQLite's own functions.
+ *
+ * - Decimals with a scale can be compared, added, subtracted, multiplied and rounded, up to 15
+ *   digits. A quotient must be the last step, or be rounded. To ask for doubles, write
+ *   `CAST(price AS REAL)`.
+ * - Plain SQL can compare dates, times and intervals, subtract dates, and add days to a date.
+ * - `dateAdd()` takes a constant interval, and neither it nor `dateTrunc()` takes a time zone.
+ * - What could give another result than on PostgreSQL fails with `bad_query` when the table is
+ *   created. SQL that is meant for SQLite alone is kept as written in `raw(…).reads("dynamic")`.
+ * - `cast()` from text neither checks nor normalizes it, and `jsonText()` prints objects, arrays and
+ *   huge numbers as SQLite does. A view cannot have `jsonText()`, or a cast from text to a time or an
+ *   interval.
+ * - `gt()` and the like on intervals or on timestamps in different formats, `jsonContains()`,
+ *   `lower()`, `upper()` and `ilike()` without `{ unicode: false }`, and
+ *   `like()` with a computed pattern need groundwork's own SQL functions. A new check or generated
+ *   column with one of them is refused, since SQLite's tools could not restore its table from a dump.
+ *   A check of intervals in plain SQL needs no function.
+ *
+ * @throws {DatabaseError} With code `bad_query` if a name is empty, two columns have one name, or
+ * two primary keys are declared.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { eq, integer, memory, table, text } from "@groundwork/std/orm";
+ *
+ * const users = table("users", {
+ *   id: integer().primaryKey(),
+ *   name: text().notNull(),
+ *   age: integer(),
+ * });
+ *
+ * await using db = memory();
+ * await db.createTables(users);
+ * await db.insert(users).values([{ name: "Tom", age: 30 }, { name: "Sam" }]).run();
+ * const found = await db.select().from(users).where(eq(users.name, "Tom")).first();
+ * assertEquals(found, { id: 1, name: "Tom", age: 30 });
+ * ```
+ *
+ * @category Start here
+ */
+export declare function table<const N extends string, C extends ColumnMap, F = never>(name: N, columns: C, options?: (table: KeyedColumns<N, C>) => TableOptions & {
+	foreignKeys?: readonly {
+		columns: readonly {
+			readonly key: F & string;
+		}[];
+	}[];
+}): Table<N, WithReferences<C, F>>;
+/**
+ * Conventions that several tables share.
+ *
+ * @category Tables and columns
+ */
+export interface TableConventions {
+	/** The spelling of columns' names in the database, unless `named()` gives one; the property's by default. */
+	casing?: "snake_case" | "camelCase";
+	/** The schema of the tables; see {@linkcode TableOptions.schema}. */
+	schema?: string;
+}
+/**
+ * Makes a {@linkcode table} function that follows conventions.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { tableWith, text } from "@groundwork/std/orm";
+ *
+ * const table = tableWith({ casing: "snake_case" });
+ * assertEquals(table("users", { avatarURL: text() }).avatarURL.name, "avatar_url");
+ * ```
+ *
+ * @category Tables and columns
+ */
+export declare function tableWith(conventions: TableConventions): typeof table;
+/**
+ * The same table under another name, to join it with itself.
+ *
+ * @example
+ * ```ts
+ * import { alias, eq, integer, memory, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const staff = table("staff", { id: integer().primaryKey(), name: text(), bossId: integer() });
+ * await using db = memory();
+ * await db.createTables(staff);
+ * await db.insert(staff).values([{ name: "Ada" }, { name: "Bob", bossId: 1 }]).run();
+ *
+ * const boss = alias(staff, "boss");
+ * const pairs = db.select({ name: staff.name, boss: boss.name }).from(staff).innerJoin(
+ *   boss,
+ *   eq(staff.bossId, boss.id),
+ * );
+ * assertEquals(await pairs.find(), [{ name: "Bob", boss: "Ada" }]);
+ * ```
+ *
+ * @category Tables and columns
+ */
+export declare function alias<const A extends string, T extends TableBase>(original: T, name: A): Table<A, ColumnsOf<T>>;
 /**
  * A transaction, or a savepoint within one. It ends with the function that it was made for.
  *
@@ -4181,7 +7630,7 @@ export declare class Update<T extends TableBase, Row> extends RowChange<Row> {
 	/** Makes `find()` and `first()` return these fields of the updated rows. */
 	returning<const F extends SelectionFields>(fields: F): Update<T, ResultOf<F, Record<never, unknown>, true>>;
 }
-import type { JsonSchemaSource } from "../_internal/_shared_1.d.ts";
+import { JsonSchemaSource } from "../_internal/_shared_1.d.ts";
 /**
  * One thing that is wrong with a row.
  *
@@ -4222,7 +7671,131 @@ export interface RowSchema<Row, Input = unknown> {
 		};
 	};
 }
-import { type Derived } from "./_shared_8.d.ts";
+/**
+ * Options of {@linkcode insertSchema} and {@linkcode updateSchema}.
+ *
+ * @category Tables and columns
+ */
+export interface RowSchemaOptions<K extends string, Rules = undefined> {
+	/**
+	 * Properties that the input must not have, since the program sets them: a key, an owner, a role.
+	 *
+	 * @default {none}
+	 */
+	omit?: readonly K[];
+	/** Whether the input may set the table's `version` and `softDelete` columns; `false` by default. */
+	managed?: boolean;
+	/**
+	 * Schemas that some properties must also pass; see {@linkcode ColumnRules}.
+	 *
+	 * @default {none}
+	 */
+	rules?: Rules;
+}
+/**
+ * A Standard Schema for each of some properties of a row, such as `z.email()`. It gets the value in
+ * the column's type, so a decimal as a string, and never `null`. Its output is stored.
+ *
+ * @category Tables and columns
+ */
+export type ColumnRules<Row> = {
+	readonly [Property in keyof Row]?: StandardSchema;
+};
+/**
+ * A validated row: values only, without the omitted properties.
+ *
+ * @category Tables and columns
+ */
+export type ValidRow<Row, K extends string> = {
+	[P in keyof Row as Exclude<P, K>]: Exclude<Row[P], Sql>;
+};
+/**
+ * A value, or its form in JSON.
+ *
+ * @internal
+ */
+type Sent<Value> = Value extends Date | Uint8Array ? Value | string : Value extends bigint ? Value | string | number : Value extends readonly (infer Item extends Date | Uint8Array | bigint)[] ? Sent<Item>[] : Value;
+/**
+ * The validator of a row, which takes the values' forms in JSON too.
+ *
+ * @internal
+ */
+type SchemaOf<Row> = RowSchema<Row, {
+	[P in keyof Row]: Sent<Row[P]>;
+}>;
+/**
+ * The validator of a row with rules, which may be asynchronous.
+ *
+ * @internal
+ */
+type RuledSchemaOf<Row> = StandardSchema<{
+	[P in keyof Row]: Sent<Row[P]>;
+}, Row>;
+/**
+ * A [Standard Schema](https://standardschema.dev) of the rows that an insert takes. It refuses unknown
+ * properties, and converts from JSON: ISO 8601 to `Date`, digits to `bigint`, Base64 to bytes.
+ *
+ * It takes a decimal as a string, or as a number of up to 15 digits. A `json()` column admits any
+ * JSON unless it has `validatedBy()`.
+ *
+ * @throws {DatabaseError} With code `missing_column` if `omit` names something that is not a column.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { insertSchema, integer, table, text } from "@groundwork/std/orm";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
+ * const { validate } = insertSchema(users, { omit: ["id"] })["~standard"];
+ * assertEquals(validate({}), { issues: [{ message: "is required", path: ["name"] }] });
+ * ```
+ *
+ * @category Tables and columns
+ */
+export declare function insertSchema<T extends TableBase, K extends keyof InferInsert<T> & string = never>(table: T, options?: RowSchemaOptions<K>): SchemaOf<ValidRow<InferInsert<T>, NoInfer<K>>>;
+/** With `rules`, each of those properties must also pass its own schema. */
+export declare function insertSchema<T extends TableBase, K extends keyof InferInsert<T> & string = never>(table: T, options: RowSchemaOptions<K, ColumnRules<InferInsert<T>>>): RuledSchemaOf<ValidRow<InferInsert<T>, NoInfer<K>>>;
+/**
+ * Like {@linkcode insertSchema}, for the values of an update: any of the properties, at least one.
+ * If a form has fields for some parts of a `json()` column, an update with the result keeps the others,
+ * and checks the whole value that it stores.
+ *
+ * @example
+ * ```ts
+ * import { integer, table, text, updateSchema } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { name: text().notNull(), age: integer() });
+ * const { validate } = updateSchema(users)["~standard"];
+ * assertEquals(validate({ age: 30 }), { value: { age: 30 } });
+ * ```
+ *
+ * @category Tables and columns
+ */
+export declare function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(table: T, options?: RowSchemaOptions<K>): SchemaOf<ValidRow<InferUpdate<T>, NoInfer<K>>>;
+/** With `rules`, each of those properties must also pass its own schema. */
+export declare function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(table: T, options: RowSchemaOptions<K, ColumnRules<InferUpdate<T>>>): RuledSchemaOf<ValidRow<InferUpdate<T>, NoInfer<K>>>;
+/**
+ * A Standard Schema of the rows that a select returns, for a response. It requires each property that
+ * is not omitted, and removes all others. `array()` gives the schema of a list of them.
+ *
+ * @throws {DatabaseError} With code `missing_column` if `omit` names something that is not a column.
+ *
+ * @example
+ * ```ts
+ * import { selectSchema, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { name: text().notNull(), hash: text() });
+ * const { validate } = selectSchema(users, { omit: ["hash"] })["~standard"];
+ * assertEquals(validate({ name: "Ada", hash: "x" }), { value: { name: "Ada" } });
+ * ```
+ *
+ * @category Tables and columns
+ */
+export declare function selectSchema<T extends TableBase, K extends keyof InferSelect<T> & string = never>(table: T, options?: Pick<RowSchemaOptions<K>, "omit">): SchemaOf<Omit<InferSelect<T>, NoInfer<K>>> & {
+	array(): RowSchema<Omit<InferSelect<T>, NoInfer<K>>[], Omit<InferSelect<T>, NoInfer<K>>[]>;
+};
 /**
  * An arithmetic operator.
  *
@@ -4372,6 +7945,138 @@ export declare function divide<L extends Whole, R extends Decimal | string>(left
  */
 export declare function round<T, E extends Sql<T> = Sql<T>>(expression: Sql<T> | E, digits?: number): Derived<T, E>;
 /**
+ * The conversion between stored values and a type of the program's. It never sees null.
+ *
+ * @category Expressions
+ */
+export interface Codec<T = unknown, Stored = unknown> {
+	/** Converts a value that was read. */
+	read(stored: Stored): T;
+	/** Converts a value that is written or compared with. */
+	write(value: T): Stored;
+}
+/**
+ * Options of {@linkcode dateAdd} and {@linkcode dateSubtract}.
+ *
+ * @category Queries
+ */
+export interface DateOptions {
+	/** The IANA name of the zone whose calendar counts, such as `Europe/Berlin`. UTC by default. */
+	timeZone?: string;
+}
+/**
+ * The units of {@linkcode dateTrunc}. A week starts on Monday.
+ *
+ * @category Queries
+ */
+export type DateUnit = "year" | "quarter" | "month" | "week" | "day" | "hour" | "minute" | "second";
+/**
+ * A span of time: ISO 8601 text such as `P1DT2H`, or an expression of kind `interval`.
+ *
+ * @category Queries
+ */
+export type IntervalOperand = string | Sql<string> | Sql<string | null> | SqlSource;
+/**
+ * Adds an interval to a date, a timestamp or an instant, and returns the same type. Months and days
+ * follow the calendar of the time zone, so a day may have 23 hours; hours are elapsed time. A month
+ * after 31 January is the last day of February.
+ *
+ * @throws {DatabaseError} With code `bad_query` for another type, or an unknown time zone.
+ *
+ * @example
+ * ```ts
+ * import { date, dateAdd, dateSubtract, dateTrunc, memory, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const invoices = table("invoices", { day: date().notNull() });
+ * await using db = memory();
+ * await db.createTables(invoices);
+ * await db.insert(invoices).values({ day: "2027-01-31" }).run();
+ *
+ * const row = await db.select({
+ *   due: dateAdd(invoices.day, "P1M"),
+ *   ordered: dateSubtract(invoices.day, "P7D"),
+ *   month: dateTrunc("month", invoices.day),
+ * }).from(invoices).first();
+ * assertEquals(row, { due: "2027-02-28", ordered: "2027-01-24", month: "2027-01-01" });
+ * ```
+ *
+ * @category Queries
+ */
+export declare function dateAdd<T, S extends Sql<T> = Sql<T>, I extends IntervalOperand = string>(start: Sql<T> | S, interval: I, options?: DateOptions): Derived<T, S | I>;
+/**
+ * Subtracts an interval from a date, a timestamp or an instant.
+ *
+ * @see {@linkcode dateAdd} for an example.
+ *
+ * @category Queries
+ */
+export declare function dateSubtract<T, S extends Sql<T> = Sql<T>, I extends IntervalOperand = string>(start: Sql<T> | S, interval: I, options?: DateOptions): Derived<T, S | I>;
+/**
+ * The start of the year, month, day or other unit that a date, a timestamp or an instant lies in, by
+ * the calendar of a time zone. It returns the same type.
+ *
+ * @throws {DatabaseError} With code `bad_query` for another type, or an unknown unit or time zone.
+ *
+ * @see {@linkcode dateAdd} for an example.
+ *
+ * @category Queries
+ */
+export declare function dateTrunc<T, S extends Sql<T> = Sql<T>, Z extends string | Sql<string | null> = never>(unit: DateUnit, moment: Sql<T> | S, options?: {
+	/** The IANA name of the zone, or a column that has one for each row. @default {"UTC"} */
+	timeZone?: Z;
+}): Derived<T, S | Z>;
+/**
+ * The day on which a timestamp or an instant falls in a time zone, as a date.
+ *
+ * @throws {DatabaseError} With code `bad_query` for another type, or an unknown time zone.
+ *
+ * @example
+ * ```ts
+ * import { dateAdd, days, daysBetween, localDate } from "@groundwork/std/orm";
+ * import { integer, memory, table, timestamp } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const invoices = table("invoices", { at: timestamp().notNull(), terms: integer().notNull() });
+ * await using db = memory();
+ * await db.createTables(invoices);
+ * await db.insert(invoices).values({ at: new Date("2027-01-31T23:30Z"), terms: 14 }).run();
+ *
+ * const day = localDate(invoices.at, { timeZone: "Europe/Berlin" });
+ * const due = dateAdd(day, days(invoices.terms));
+ * const row = await db.select({ day, due, late: daysBetween(due, "2027-02-20") })
+ *   .from(invoices).first();
+ * assertEquals(row, { day: "2027-02-01", due: "2027-02-15", late: 5 });
+ * ```
+ *
+ * @category Queries
+ */
+export declare function localDate<M extends Sql, Z extends string | Sql<string | null> = never>(moment: M, options?: {
+	/** The IANA name of the zone, or a column that has one for each row. @default {"UTC"} */
+	timeZone?: Z;
+}): Derived<string, M | Z>;
+/**
+ * The number of days from one date to another, which is negative if `end` is the earlier.
+ *
+ * @throws {DatabaseError} With code `bad_query` for another type.
+ *
+ * @see {@linkcode localDate} for an example.
+ *
+ * @category Queries
+ */
+export declare function daysBetween<S extends Sql | string, E extends Sql | string>(start: S, end: E): Derived<number, S | E>;
+/**
+ * An interval of as many days as a whole number says, for {@linkcode dateAdd} and
+ * {@linkcode dateSubtract}.
+ *
+ * @throws {DatabaseError} With code `bad_query` for another type.
+ *
+ * @see {@linkcode localDate} for an example.
+ *
+ * @category Queries
+ */
+export declare function days<N extends Sql<number | null> | Sql<bigint | null> | number>(count: N): Derived<string, N>;
+/**
  * An instance of a class of `Temporal`, for compilers with or without its declarations.
  *
  * @category Tables and columns
@@ -4448,9 +8153,6 @@ export type ArrayKind = `${"integer" | "bigint" | "real" | "numeric" | "text" | 
  * @category Drivers
  */
 export type ScalarKind = Exclude<ValueKind, ArrayKind>;
-import { type ColumnMap } from "./_shared_4.d.ts";
-import { type Table } from "./_shared_4.d.ts";
-import { type ViewOptions } from "./_shared_4.d.ts";
 /**
  * The builder of a view's query, which belongs to no database.
  *
@@ -4484,7 +8186,23 @@ export type ViewBuilder = Pick<Session, "select">;
 export declare function view<const N extends string, F, S extends Scope, J extends boolean>(name: N, query: (builder: ViewBuilder) => Select<F, S, J>, options?: ViewOptions): Subquery<N, ResultOf<F, S, J>>;
 /** Declares a view by its columns and its SQL. Without SQL it exists already, and migrations leave it alone. */
 export declare function view<const N extends string, C extends ColumnMap>(name: N, columns: C, query?: Sql, options?: ViewOptions): Table<N, C>;
-import { type Operation } from "./_shared_4.d.ts";
+/**
+ * One statement of a batch.
+ *
+ * @category Drivers
+ */
+export interface BatchQuery {
+	/** The statement. */
+	readonly text: string;
+	/** Its parameters; none by default. */
+	readonly parameters?: readonly unknown[];
+}
+/** The text that checks a write's columns. */
+export interface Twin {
+	readonly text: string;
+	/** The uses of the parameters, given that every column of the table is in the result. */
+	readonly inferred: ReadonlyMap<number, Use>;
+}
 /** The verdicts that the connections of a pool share. Names are those of `Effects.calls`. */
 export declare class FunctionVerdicts {
 	#private;
@@ -4521,12 +8239,484 @@ export interface Transport {
 	/** Whether the bytes are encrypted. */
 	readonly encrypted: boolean;
 }
+import { Login } from "./_shared_2.d.ts";
+/**
+ * Options of one query.
+ *
+ * @category Drivers
+ */
+export interface QueryOptions {
+	/** Whether rows are arrays in the order of the columns; `false`, objects, by default. */
+	asArray?: boolean;
+	/** How 64-bit integers are read; as the connection's options say by default. */
+	integers?: IntegerMode;
+	/**
+	 * The wire format of values. `auto` chooses the faster one for each type, with the same result. A
+	 * type that has only one format always uses it. `raw` returns the bytes of the text form.
+	 *
+	 * @default {"auto"}
+	 */
+	format?: "auto" | "text" | "binary" | "raw";
+	/** The OID of each parameter's type; 0 lets the server infer it. @default {all are inferred} */
+	parameterTypes?: readonly number[];
+	/** Whether the statement is kept prepared; as the connection's options say by default. */
+	prepare?: boolean;
+	/**
+	 * Ends the query: one that waits is dropped, one that runs is cancelled on the server. Nothing is
+	 * sent behind a query with a signal until it has ended, so that no other is hit. If the server
+	 * does not respond within `cancelTimeoutMs` after that, the connection counts as lost.
+	 *
+	 * @default {none}
+	 */
+	signal?: AbortSignal | undefined;
+	/**
+	 * Ends the query as `signal` does, after this many milliseconds; 0 for no limit.
+	 *
+	 * @default {the connection's `queryTimeoutMs`}
+	 */
+	timeoutMs?: number | undefined;
+}
+/**
+ * A message that another session sent with NOTIFY.
+ *
+ * @category Drivers
+ */
+export interface Notification {
+	/** The channel. */
+	readonly channel: string;
+	/** The text; empty for none. */
+	readonly payload: string;
+	/** The process that sent it. */
+	readonly processId: number;
+}
+/**
+ * Options of a cursor.
+ *
+ * @category Drivers
+ */
+export interface CursorOptions extends QueryOptions {
+	/** The most rows in a batch. @default {100} */
+	batchRows?: number;
+	/** Gets the names of the columns before the first batch. @default {none} */
+	onColumns?: (names: readonly string[]) => void;
+}
+/**
+ * The part of a connection that the ORM needs: queries, scripts and cursors. It is the
+ * base class of `PostgresConnection`.
+ *
+ * @see {@linkcode PostgresPool} for an example.
+ *
+ * @category Drivers
+ */
+export declare class BasicConnection implements AsyncDisposable {
+	#private;
+	/** Settles when the connection has ended, for whatever reason; never rejects. */
+	readonly ended: Promise<void>;
+	/**
+	 * The settings that a pooler may not have passed on to the server.
+	 *
+	 * @internal
+	 */
+	readonly doubtfulSettings: ReadonlyMap<string, string>;
+	/**
+	 * The settings that each transaction has to make for itself.
+	 *
+	 * @internal
+	 */
+	localSettings: LocalSettings | undefined;
+	/**
+	 * The statements that clean the session.
+	 *
+	 * @internal
+	 */
+	resetScript: string;
+	/**
+	 * When its pool cleans the session.
+	 *
+	 * @internal
+	 */
+	reset: "auto" | "always" | "never";
+	/**
+	 * Its pool's knowledge of functions. Without it, any function may have changed the session.
+	 *
+	 * @internal
+	 */
+	functions: FunctionVerdicts | undefined;
+	/**
+	 * Whether the pool's `onConnect` has set the session up, which a reset undoes.
+	 *
+	 * @internal
+	 */
+	isSetUp: boolean;
+	/** @internal */
+	constructor({ options, transport, session, doubtfulSettings }: Login, types: Types);
+	/**
+	 * Has each transaction make the settings that the login has lost, which only a pooler does.
+	 *
+	 * @internal
+	 */
+	useLocalSettings(settings: LocalSettings): void;
+	/**
+	 * The options that lead to this connection's server.
+	 *
+	 * @internal
+	 */
+	get serverOptions(): ConnectionOptions;
+	/**
+	 * A number that changes when something arrives; `undefined` unless the server owes a response. A
+	 * COPY and a cursor outside a transaction may be waiting for the program instead.
+	 *
+	 * @internal
+	 */
+	get awaitedRead(): number | undefined;
+	/**
+	 * Ends a connection that has gone silent.
+	 *
+	 * @internal
+	 */
+	giveUp(): void;
+	/** Called with each NOTIFY that arrives. */
+	get onNotification(): ((notification: Notification) => void) | undefined;
+	/** The listener runs in the async context of this assignment. */
+	set onNotification(listener: ((notification: Notification) => void) | undefined);
+	/** The server's settings as it last reported them: `server_version`, `TimeZone` and others. */
+	get parameters(): ReadonlyMap<string, string>;
+	/** The server's process ID, or the number that a pooler has made up. */
+	get processId(): number;
+	/** The transaction's state after the last query: none, in one, or in one that has failed. */
+	get transactionStatus(): "idle" | "open" | "failed";
+	/** Whether it is closed. */
+	get closed(): boolean;
+	/** Why it ended; `undefined` while it has not. */
+	get lost(): unknown;
+	/** How many queries wait or run. */
+	get pending(): number;
+	/**
+	 * Runs one statement with parameters `$1`, `$2`, ….
+	 *
+	 * @throws {PostgresError} If the server refuses it.
+	 * @throws {ConnectionLostError} If the connection ends before the answer.
+	 * @throws {DatabaseError} With code `bad_value` for a parameter that its type cannot take, `aborted`
+	 * for the signal, `closed` after {@linkcode close}.
+	 */
+	query<Row = Record<string, unknown>>(text: string, parameters?: readonly unknown[], options?: QueryOptions): Promise<QueryResult<Row>>;
+	/**
+	 * Gives a statement that was just queued a span, if a trace is active. Its text is sent unchanged.
+	 *
+	 * @internal
+	 */
+	traced<T>(text: string, result: Promise<T>, options?: QueryOptions): Promise<T>;
+	/**
+	 * Runs several statements without parameters, which take effect atomically unless the text
+	 * begins and ends transactions itself. Gives each statement's result.
+	 *
+	 * @throws {PostgresError} If the server refuses one.
+	 */
+	script(text: string, options?: QueryOptions): Promise<QueryResult[]>;
+	/**
+	 * Begins a transaction and calls its function, which must end it. Where the `BEGIN` is expected
+	 * to succeed, the function starts at once, and its first statement shares the round trip.
+	 *
+	 * @internal
+	 */
+	transact<T>(begin: string, options: QueryOptions, run: () => Promise<T>): Promise<T>;
+	/**
+	 * Lets queries gather until {@linkcode sendHeld}.
+	 *
+	 * @internal
+	 */
+	hold(): void;
+	/** @internal */
+	sendHeld(): void;
+	/**
+	 * The operation that was queued last, unless it has been sent.
+	 *
+	 * @internal
+	 */
+	get lastQueued(): Operation | undefined;
+	/**
+	 * The operation that the server is working on.
+	 *
+	 * @internal
+	 */
+	get running(): Operation | undefined;
+	/**
+	 * Cancels the running operation. The request may hit one that was sent behind it instead.
+	 *
+	 * @internal
+	 */
+	cancelRunning(): void;
+	/** @internal */
+	protected describeStatement(text: string, options: QueryOptions): Promise<Statement>;
+	/**
+	 * Runs one statement and reads its rows a batch at a time, as fast as the caller asks for them.
+	 * Ending the iteration early closes it on the server. Within a transaction other queries may run
+	 * between two batches; outside one, they wait until all rows have arrived. If the reader then
+	 * takes over 100 ms for a batch, the remaining rows are buffered in memory so that they can run.
+	 *
+	 * @throws {PostgresError} If the server refuses it.
+	 */
+	cursor<Row = Record<string, unknown>>(text: string, parameters?: readonly unknown[], options?: CursorOptions): AsyncGenerator<Row[], void, void>;
+	/**
+	 * Marks the statement that was just queued as its caller's last, and returns its result. A reset
+	 * then shares its round trip. A pooler hands the session on at once, so a reset that is sent later
+	 * would also clean the wrong one.
+	 *
+	 * @internal
+	 */
+	asLast<T>(result: T): T;
+	/**
+	 * Settles when the trailers have ended; `undefined` if none is under way.
+	 *
+	 * @internal
+	 */
+	get trailing(): Promise<void> | undefined;
+	/**
+	 * Whether a trailer has reset the session after its last statement.
+	 *
+	 * @internal
+	 */
+	get isReset(): boolean;
+	/**
+	 * Looks up the called functions that no trailer has covered, unless a reset is due anyway.
+	 *
+	 * @internal
+	 */
+	lookUpCalls(): Promise<void> | undefined;
+	/**
+	 * Lets the process end although the connection is open, until it next sends something.
+	 *
+	 * @internal
+	 */
+	releaseProcess(): void;
+	/** Ends a cursor outside a transaction that its reader has left half-read. */
+	endCursor(): void;
+	/** Checks that the server responds within `connectTimeoutMs`, and destroys the connection if not. */
+	ping(): Promise<boolean>;
+	/** @internal */
+	get cancelTimeoutMs(): number;
+	/**
+	 * Settles when the cancellation in progress, if any, can no longer hit a later statement.
+	 *
+	 * @internal
+	 */
+	get cancelling(): Promise<void> | undefined;
+	/**
+	 * Whether a caller's statement or its cancellation is still in progress.
+	 *
+	 * @internal
+	 */
+	get isBusy(): boolean;
+	/**
+	 * What a writer of much waits for; `undefined` while little is waiting to be sent.
+	 *
+	 * @internal
+	 */
+	readonly drained: () => Promise<void> | undefined;
+	/** @internal */
+	protected settingsOf(options: QueryOptions): ReadSettings;
+	/** @internal */
+	enqueueWithDeadline(operation: Operation, options: QueryOptions | undefined, reject: (error: unknown) => void): void;
+	/** @internal */
+	enqueue(operation: Operation, signal: AbortSignal | undefined, reject: (error: unknown) => void): void;
+	/**
+	 * Cancels an operation that was sent, or drops one that waits.
+	 *
+	 * @internal
+	 */
+	protected withdraw(operation: Operation): void;
+	/** @internal */
+	get keepsStatements(): boolean;
+	/** Whether a command may have left something in the session; see {@linkcode takeTouched}. */
+	get touched(): boolean;
+	/**
+	 * Whether a command since the last call may have left state in the session: settings, a temporary
+	 * table or a LISTEN. State left by triggers and views is not detected.
+	 */
+	takeTouched(): boolean;
+	/**
+	 * Asks the server, over a connection of its own, to cancel the query that this one is running.
+	 * The server does not say whether it did.
+	 *
+	 * @throws {ConnectError} If the server cannot be reached.
+	 */
+	cancel(): Promise<void>;
+	/**
+	 * Waits for the queries in progress, then ends the session. Later queries are refused. A second call
+	 * waits for the first.
+	 */
+	close(): Promise<void>;
+	/** Closes at once. Queued and running queries fail. */
+	destroy(): void;
+	/** The same as {@linkcode close}. */
+	[Symbol.asyncDispose](): Promise<void>;
+}
 import { Buffer } from "node:buffer";
 /** Received bytes: a node Buffer, whose slicing into text costs half of what TextDecoder does. */
 export type Bytes = Buffer<ArrayBuffer> & {
 	utf8Slice(start: number, end: number): string;
 	latin1Slice(start: number, end: number): string;
 };
+/**
+ * A COPY in both directions that has been started.
+ *
+ * @category Drivers
+ */
+export interface CopyBoth {
+	/** The server's messages, one in each chunk. */
+	readonly readable: ReadableStream<Uint8Array<ArrayBuffer>>;
+	/** Sends one message. */
+	send(message: Uint8Array): void;
+	/** Ends the copy. */
+	finish(): void;
+}
+/**
+ * One session with a server. Queries run in the order in which they are made; those made in one tick
+ * are sent in one write, each with a Sync of its own: an error rejects that query alone.
+ *
+ * @example Needs a server
+ * ```ts ignore
+ * import { PostgresConnection } from "@groundwork/std/orm/postgres";
+ *
+ * await using connection = await PostgresConnection.connect("postgres://ada@127.0.0.1/app");
+ * const { rows } = await connection.query("SELECT id, name FROM users WHERE age > $1", [30]);
+ * ```
+ *
+ * @see {@linkcode PostgresPool} for an example.
+ *
+ * @category Drivers
+ */
+export declare class PostgresConnection extends BasicConnection {
+	#private;
+	/** The types. */
+	readonly types: TypeRegistry;
+	private constructor();
+	/**
+	 * Connects and logs in; where there are several servers, to the first suitable one.
+	 *
+	 * @throws {ConnectError} If the server cannot be reached or trusted, or asks for a login method
+	 * that the options refuse.
+	 * @throws {PostgresError} If the server refuses the login.
+	 * @throws {DatabaseError} With code `aborted` if the signal ended it.
+	 */
+	static connect(target: string | URL | ConnectionOptions, options?: {
+		/** Cancels the operation. @default {none} */
+		signal?: AbortSignal;
+	}): Promise<PostgresConnection>;
+	/** Whether the bytes are encrypted. */
+	get encrypted(): boolean;
+	/** Whether SCRAM was bound to the TLS channel. */
+	get channelBound(): boolean;
+	/**
+	 * Runs several statements in one round trip. Outside a transaction they take effect atomically;
+	 * the first error ends them.
+	 *
+	 * @throws {PostgresError} If the server refuses one; its `query` says which.
+	 */
+	batch(queries: readonly BatchQuery[], options?: Omit<QueryOptions, "prepare">): Promise<QueryResult[]>;
+	/**
+	 * Asks the server which parameters a statement has and which columns it gives, without running it.
+	 *
+	 * @throws {PostgresError} If the server refuses it.
+	 */
+	describe(text: string): Promise<{
+		parameters: number[];
+		fields: Field[];
+	}>;
+	/**
+	 * Starts `COPY … FROM STDIN`: write the data to `writable` in the format that the statement says,
+	 * and close it, or abort it to copy nothing. Other queries wait until then.
+	 */
+	copyIn(text: string, options?: DeadlineOptions): CopyIn;
+	/**
+	 * Runs `COPY … TO STDOUT` and reads the data, as fast as the caller does, in chunks that end
+	 * anywhere. Other queries wait until the end; cancelling the stream cancels the statement.
+	 */
+	copyOut(text: string, options?: DeadlineOptions): ReadableStream<Uint8Array<ArrayBuffer>>;
+	/** Runs `START_REPLICATION` on a replication connection; {@linkcode subscribe} is built on it. */
+	copyBoth(text: string): Promise<CopyBoth>;
+}
+/**
+ * Options of a pool, beyond those of its connections.
+ *
+ * @category Drivers
+ */
+export interface PoolOptions<Connection = PostgresConnection> extends ConnectionOptions {
+	/** The most connections; 10 by default. */
+	max?: number;
+	/** How long to wait for a connection, in milliseconds; 30,000 by default, 0 for no limit. */
+	acquireTimeoutMs?: number;
+	/** How many callers may wait; 100,000 by default. */
+	maxWaiting?: number;
+	/**
+	 * How long a connection may be idle before it is closed; 30,000 by default, 0 for no limit. With
+	 * a limit, idle connections keep the process alive for at most a second.
+	 */
+	idleTimeoutMs?: number;
+	/**
+	 * The maximum age of a connection, minus up to 10% of jitter; 3,600,000 by default, 0 for no
+	 * limit.
+	 */
+	maxLifetimeMs?: number;
+	/**
+	 * A connection that was idle for this long is pinged before it is used; 15,000
+	 * by default, 0 for never.
+	 */
+	healthCheckAfterMs?: number;
+	/**
+	 * How soon a connection is closed that waits for a response which the server is not working on,
+	 * as after a failover. A second connection asks the server, so a slow query goes on. If the server
+	 * cannot be reached at all, up to twice `connectTimeoutMs` is added. 0 turns the check off.
+	 *
+	 * @default {30000}
+	 */
+	silenceTimeoutMs?: number;
+	/**
+	 * How many quick reads of different callers may go out in one write on one connection; 1 for
+	 * none. That saves CPU time in the program and in the server. A read that is held up by another
+	 * is sent again on a connection of its own. If `max` is 1, waiting writes are sent together too.
+	 *
+	 * @default {16}
+	 */
+	pipelining?: number;
+	/**
+	 * When a connection is cleaned of settings, temporary tables, advisory locks and LISTENs: after a
+	 * command or a volatile function that may have left any (`auto`, the default), after each caller
+	 * (`always`, which turns pipelining off), or `never`. An open transaction is always rolled back.
+	 *
+	 * @default {"auto"}
+	 */
+	reset?: "auto" | "always" | "never";
+	/**
+	 * Sets a session up before its first use, and again after each reset. If it throws, the
+	 * connection is closed.
+	 *
+	 * @default {none}
+	 */
+	onConnect?: (connection: Connection) => unknown;
+	/** Called when a connection has left the pool; its `lost` says why. @default {none} */
+	onClose?: (connection: Connection) => void;
+}
+/** A connection that one caller has to itself, until it calls `release()` once. */
+export interface Lease<Connection> {
+	readonly connection: Connection;
+	release(): Promise<void>;
+}
+/**
+ * How a pool is used at the moment.
+ *
+ * @category Drivers
+ */
+export interface PoolStatistics {
+	/** Connections that are open. */
+	readonly open: number;
+	/** Connections that are being opened. */
+	readonly opening: number;
+	/** Open connections that nobody uses. */
+	readonly idle: number;
+	/** Callers that wait. */
+	readonly waiting: number;
+}
 /**
  * Reads a URL as libpq does (PostgreSQL 15, section 34.1.1.2):
  * `postgres://user:password@host:port/database?sslmode=verify-full&application_name=x`. A Unix
@@ -4701,7 +8891,27 @@ export declare class ConnectError extends DatabaseError {
 }
 /** The kind of error that a SQLSTATE stands for. */
 export declare function codeOfState(sqlState: string): DatabaseErrorCode;
-import { type Notification } from "./_shared_10.d.ts";
+/**
+ * Writes an INSERT of objects. Only the listed columns are taken, so an object from a request cannot
+ * set others; `undefined` stands for a column's default. The table is a name, or a schema and a name.
+ *
+ * @throws {DatabaseError} With code `bad_query` without a column or without a row.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { insertQuery } from "@groundwork/std/orm/postgres";
+ *
+ * assertEquals(insertQuery("users", ["name"], [{ name: "Ada", admin: true }]), {
+ *   text: 'INSERT INTO "users" ("name") VALUES ($1)',
+ *   parameters: ["Ada"],
+ * });
+ * ```
+ */
+export declare function insertQuery<Row extends object>(table: string | readonly [schema: string, name: string], columns: readonly (keyof NoInfer<Row> & string)[], rows: readonly Row[]): {
+	text: string;
+	parameters: unknown[];
+};
 /** Options of a {@linkcode PostgresListener}. */
 export interface ListenerOptions {
 	/** Called when the connection was lost, before it is tried again. Messages may be missed. */
@@ -4761,7 +8971,6 @@ export declare class PostgresListener implements AsyncDisposable {
 	/** The same as {@linkcode close}. */
 	[Symbol.asyncDispose](): Promise<void>;
 }
-import type { MessageWriter } from "./_shared_3.d.ts";
 /** Writes settings ahead of a transaction's first statement, and consumes the responses. */
 export declare class LocalSettings {
 	#private;
@@ -4781,7 +8990,147 @@ export declare class LocalSettings {
 	/** Takes a response, and tells whether it is about the settings. */
 	consumes(type: number): boolean;
 }
-import type { TypeRegistry } from "./_shared_3.d.ts";
+/**
+ * The result of a statement.
+ *
+ * @category Drivers
+ */
+export interface QueryResult<Row = Record<string, unknown>> {
+	/** The rows. */
+	rows: Row[];
+	/** The columns. */
+	fields: readonly Field[];
+	/** The command's tag without its count: `SELECT`, `INSERT`, `CREATE TABLE`. */
+	command: string;
+	/** How many rows were read or changed; 0 where the command does not say. */
+	rowCount: number;
+}
+/** A statement that the server has parsed under a name. */
+export declare class Statement {
+	#private;
+	readonly name: string;
+	/** What it is kept by; see {@linkcode statementKey}. */
+	readonly key: string;
+	/** The parameters' types, once they are known. */
+	parameters: readonly number[] | undefined;
+	/** The columns, once they are known; empty for none. */
+	fields: readonly Field[] | undefined;
+	/** Whether the server has said that it parsed it. */
+	parsed: boolean;
+	/** Whether all of its types are known and cannot change. */
+	settled: boolean;
+	/** The name of the twin that was parsed along with it; see {@linkcode ColumnCheck}. */
+	twinName: string | undefined;
+	readonly effects: Readonly<Effects>;
+	constructor(name: string, key: string);
+	/** The names of the portal (none) and of this statement, as Bind has them. */
+	get prefix(): Uint8Array;
+	/** The function that reads rows. */
+	rowReader(types: Types, settings: ReadSettings): RowReader;
+	/** The columns' formats as Bind has them: their number and each. */
+	resultFormats(types: Types, settings: ReadSettings): Uint8Array;
+}
+/** How values are written and rows read. */
+export interface ReadSettings {
+	readonly asArray: boolean;
+	readonly columnName?: ((name: string) => string) | undefined;
+	readonly integers: IntegerMode;
+	readonly format: "auto" | "text" | "binary" | "raw";
+	/** The parameters' types, of which 0 leaves one to the server; all of them by default. */
+	readonly parameterTypes?: readonly number[];
+}
+/** The part of a connection that an operation uses. */
+export interface Channel {
+	readonly writer: MessageWriter;
+	readonly types: Types;
+	readonly bytes: Bytes;
+	readonly view: DataView;
+	/** Whether statements are kept under names. */
+	readonly keepsStatements: boolean;
+	/** The kept statement of this key. */
+	findStatement(key: string): Statement | undefined;
+	/** Makes a statement of this key, to be kept; may write messages that drop an older one. */
+	makeStatement(key: string): Statement;
+	/** Forgets a statement, and tells whether it was kept until now. */
+	dropStatement(statement: Statement): boolean;
+	/** Has all statements parsed again. */
+	noteSchemaChange(): void;
+	/** Keeps no statements from now on. */
+	stopKeeping(): void;
+	/** Keeps everything that follows from being sent. */
+	block(operation: Operation): void;
+	/** Lets it be sent again. */
+	unblock(operation: Operation): void;
+	/** Writes the trailer of an operation that had to wait before it could write its Sync. */
+	writeTrailer(operation: Operation): void;
+	/** Takes back the settings that were made for an operation whose Sync comes before it has run. */
+	undoSettings(): void;
+	/** Sends what was written. */
+	flush(): void;
+	/** Puts an operation before everything that was not sent. */
+	restart(operation: Operation): void;
+	/** Looks types up, with an operation before everything that was not sent. */
+	learnTypes(oids: readonly number[]): Promise<void>;
+	/** The transaction's state: `I` for none, `T`, or `E` for failed. */
+	readonly status: string;
+	/** Whether no operation in progress can change {@linkcode status}, other than by failing. */
+	readonly isStatusCurrent: boolean;
+	/** The twins that the server would not parse, as that of a write to a table with a rule. */
+	readonly refusedTwins: WeakSet<Twin>;
+	/** How many operations are in progress. */
+	readonly underWay: number;
+	/** How many wait to be sent. */
+	readonly waiting: number;
+	/** Notes what a statement may leave in the session. */
+	noteEffects(effects: Readonly<Effects>): void;
+	/** Stops reading from the server until the promise settles. */
+	pauseUntil(promise: Promise<void>): void;
+}
+/** Something that the connection does from its messages to the server's ReadyForQuery. */
+export declare abstract class Operation {
+	/** The statement, for errors. */
+	abstract readonly text: string;
+	/** Whether it has been sent. */
+	sent: boolean;
+	/** Whether a signal belongs to it, so that nothing may be sent behind it. */
+	cancellable: boolean;
+	/** The text to send, if it uses the simple protocol. Local settings are added to it. */
+	script: string | undefined;
+	/** The role and settings to send ahead of it. */
+	preamble: Preamble | undefined;
+	/** An operation to send in the same write, so that a pooler gives it the same session. */
+	trailer: Operation | undefined;
+	/** Whether it is its caller's last, after which the functions that were called are looked up. */
+	isLast: boolean;
+	/** Whether the operations behind it are other callers', which a second attempt may follow. */
+	isIndependent: boolean;
+	/** Whether a second attempt would find the same session, so that a kept statement may be tried. */
+	mayRepeat: boolean;
+	/** Whether it was sent behind another operation, and has no caller of its own. */
+	isTrailer: boolean;
+	/** What the caller is told if the server gave up because of the signal. */
+	aborted: DatabaseError | undefined;
+	/** Writes its messages; `false` to be called again when the pending operations have ended. */
+	abstract start(channel: Channel): boolean;
+	/** Takes a message; `start` and `end` are the bounds of its content. */
+	abstract handle(channel: Channel, type: number, start: number, end: number): void;
+	/** Takes an error of the server. */
+	abstract refused(channel: Channel, fields: ServerFields): void;
+	/** Takes the end. */
+	abstract ready(channel: Channel): void;
+	/** Takes the connection's end, or an error before it was sent. */
+	abstract fail(error: unknown): void;
+	/** Called when everything that has come was taken. */
+	paused(): void;
+	/** Calls something once the operation has given its result or error. */
+	abstract whenSettled(call: () => void): void;
+	/** The error of a server or a pooler that ended the connection while this ran. */
+	fatalError(fields: ServerFields, maybeCommitted: boolean): DatabaseError;
+	/** Looks up the types of its rows. It has run by then, which a lost connection must not hide. */
+	protected learnResultTypes(channel: Channel, oids: readonly number[]): Promise<void>;
+	/** The error of a server that refused it. */
+	protected errorOf(fields: ServerFields): DatabaseError;
+}
 /**
  * The TLS mode, with libpq's names:
  *
@@ -5006,6 +9355,137 @@ export interface TableChange {
 	readonly committedAt: Date;
 }
 /**
+ * How the values of one type are read. `binary` is missing where the type has no form of its own in
+ * it, or none that we know.
+ */
+export interface Reader {
+	/** Reads the text form. */
+	text(text: string): unknown;
+	/** Reads the text form from its bytes, for values that may exceed the longest string. */
+	textBytes?(bytes: Bytes, start: number, end: number): unknown;
+	/** Reads the binary form, which lies from `start` to `end` and is checked against that. */
+	binary?(bytes: Bytes, start: number, end: number): unknown;
+	/** Whether the binary form is the faster one to read. */
+	prefersBinary?: boolean;
+	/** Its kind, where the generated row readers have code of their own for it. */
+	inline?: "text" | "int2" | "int4" | "bool" | "float8";
+}
+/** Runs a query of the catalog with one parameter, and returns its rows as text. */
+export type CatalogQuery = (text: string, parameter: string) => Promise<(string | null)[][]>;
+/** How a connection reads and writes values. */
+export interface Types {
+	/** Goes up whenever what was read before would now be read in another way. */
+	readonly version: number;
+	/** Whether a codec writes values in a way of its own. */
+	readonly hasSerializers: boolean;
+	/** Returns the types among these that have to be looked up. */
+	unknown(oids: Iterable<number>): number[];
+	/** Looks types up, together with the types that they are built of. */
+	lookUp?(oids: readonly number[], serverVersion: string, query: CatalogQuery): Promise<void>;
+	/** Returns the reader of a type's values. */
+	reader(oid: number, integers: IntegerMode): Reader;
+	/** Writes a parameter with its length, and returns its format: 0 for text, 1 for binary. */
+	write(writer: MessageWriter, oid: number, value: unknown, textOnly: boolean): 0 | 1;
+	/** Returns the text form of a value other than `null`. */
+	serialize(oid: number, value: unknown): string;
+}
+/**
+ * A connection of a pool that one caller has to itself until it is released.
+ *
+ * @see {@linkcode PostgresPool} for an example.
+ *
+ * @category Drivers
+ */
+export declare class PoolLease implements Queryable, AsyncDisposable {
+	#private;
+	/** Programs call {@linkcode PostgresPool.acquire}. */
+	constructor(connection: PostgresConnection, release: () => Promise<void>);
+	/**
+	 * The connection.
+	 *
+	 * @throws {DatabaseError} With code `closed` after the release.
+	 */
+	get connection(): PostgresConnection;
+	/** Runs one statement; see {@linkcode PostgresConnection.query}. */
+	query<Row = Record<string, unknown>>(text: string, parameters?: readonly unknown[], options?: QueryOptions): Promise<QueryResult<Row>>;
+	/** Runs several statements without parameters; see {@linkcode PostgresConnection.script}. */
+	script(text: string, options?: QueryOptions): Promise<QueryResult[]>;
+	/** Runs several statements in one round trip; see {@linkcode PostgresConnection.batch}. */
+	batch(queries: readonly BatchQuery[], options?: QueryOptions): Promise<QueryResult[]>;
+	/** Reads rows a batch at a time; see {@linkcode PostgresConnection.cursor}. */
+	cursor<Row = Record<string, unknown>>(text: string, parameters?: readonly unknown[], options?: CursorOptions): AsyncGenerator<Row[], void, void>;
+	/** Copies into a table; see {@linkcode PostgresConnection.copyIn}. */
+	copyIn(text: string): CopyIn;
+	/** Copies out of a table; see {@linkcode PostgresConnection.copyOut}. */
+	copyOut(text: string): ReadableStream<Uint8Array<ArrayBuffer>>;
+	/** Gives it back. A transaction that is open is rolled back. A second call does nothing. */
+	release(): Promise<void>;
+	/** The same as {@linkcode release}. */
+	[Symbol.asyncDispose](): Promise<void>;
+}
+/** A role and settings in the form in which they are sent. */
+export interface Identity {
+	readonly text: string;
+	readonly values: readonly string[];
+	/** The role and the server's own settings, which may change what the text of a statement means. */
+	readonly scope: string;
+}
+/** Writes an identity ahead of one operation, and consumes the responses. */
+export declare class Preamble {
+	#private;
+	readonly identity: Identity;
+	/** Whether the server has yet to complete it. After an error, it is the statement that failed. */
+	isPending: boolean;
+	/** Whether it failed because the session no longer has its prepared statement. */
+	isStale: boolean;
+	constructor(identity: Identity, keep: boolean);
+	/** Writes its messages. An operation that starts again calls this again. */
+	write(channel: Channel, mayRepeat: boolean): void;
+	/** Forgets a statement whose Parse was not sent, or not accepted. */
+	withdraw(channel: Channel): void;
+	/** Takes a response while it is pending. */
+	handle(type: number): void;
+	/** Takes an error while it is pending. */
+	refused(channel: Channel, { sqlState }: ServerFields): void;
+}
+/**
+ * The methods that connections, pools and transactions have in common.
+ *
+ * @category Drivers
+ */
+export interface Queryable {
+	/** Runs one statement; see {@linkcode PostgresConnection.query}. */
+	query<Row = Record<string, unknown>>(text: string, parameters?: readonly unknown[], options?: QueryOptions): Promise<QueryResult<Row>>;
+	/** Runs several statements without parameters; see {@linkcode PostgresConnection.script}. */
+	script(text: string, options?: QueryOptions): Promise<QueryResult[]>;
+	/** Runs several statements in one round trip; see {@linkcode PostgresConnection.batch}. */
+	batch(queries: readonly BatchQuery[], options?: QueryOptions): Promise<QueryResult[]>;
+	/** Reads rows a batch at a time; see {@linkcode PostgresConnection.cursor}. */
+	cursor<Row = Record<string, unknown>>(text: string, parameters?: readonly unknown[], options?: QueryOptions & {
+		/** The maximum number of rows in a batch. @default {100} */
+		batchRows?: number;
+	}): AsyncGenerator<Row[], void, void>;
+}
+/**
+ * A column of a result.
+ *
+ * @category Drivers
+ */
+export interface Field {
+	/** Its name. */
+	readonly name: string;
+	/** Its type's object identifier. */
+	readonly type: number;
+	/** The type's modifier, a length for example; -1 for none. */
+	readonly modifier: number;
+	/** The object identifier of the table it comes from; 0 for none. */
+	readonly table: number;
+	/** Its number in that table; 0 for none. */
+	readonly column: number;
+}
+/** Reads the values of one DataRow, of which the count has been read, into a row. */
+export type RowReader = (bytes: Bytes, view: DataView, start: number, end: number) => unknown;
+/**
  * Options of {@linkcode subscribe}.
  *
  * @category Drivers
@@ -5061,4 +9541,109 @@ export interface ChangeStream extends AsyncIterable<TableChange>, AsyncDisposabl
  * ```
  */
 export declare function subscribe(target: string | URL | ConnectionOptions, options: SubscribeOptions): Promise<ChangeStream>;
+/**
+ * How a program reads and writes the values of one type, in their text form.
+ *
+ * @category Drivers
+ */
+export interface TypeCodec<T = unknown> {
+	/** Reads a value. */
+	parse(text: string): T;
+	/** Writes a value; by default as for any type. Not called for `null`. */
+	serialize?(value: unknown): string;
+}
+/**
+ * The description of a type.
+ *
+ * @category Drivers
+ */
+export interface TypeInfo {
+	/** Its object identifier. */
+	readonly oid: number;
+	/** Its name, without the schema. */
+	readonly name: string;
+	/** What kind of type it is. */
+	readonly kind: "base" | "array" | "enum" | "composite" | "domain" | "range" | "multirange";
+	/** The type of an array's elements, a range's bounds, or beneath a domain; else 0. */
+	readonly element: number;
+	/** What is between an array's elements. */
+	readonly delimiter: string;
+	/** A composite's fields. */
+	readonly fields: readonly {
+		readonly name: string;
+		readonly oid: number;
+	}[];
+}
+/** Options of a {@linkcode TypeRegistry}. */
+export interface TypeRegistryOptions {
+	/**
+	 * Whether only integers, floats, booleans and bytea are read as such, and everything else is left
+	 * as the server's text; `false` by default.
+	 */
+	plain?: boolean;
+}
+/**
+ * A registry of types, with the readers and writers of their values. One is shared by the
+ * connections of a pool: object identifiers beyond the built-in ones belong to one database.
+ *
+ * @example
+ * ```ts
+ * import { TypeRegistry } from "@groundwork/std/orm/postgres";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const types = new TypeRegistry();
+ * const date = 1082;
+ * types.register(date, { parse: (text) => new Date(`${text}T00:00:00Z`) });
+ * assertEquals(types.info(date)?.name, "date");
+ * ```
+ *
+ * @category Drivers
+ */
+export declare class TypeRegistry {
+	#private;
+	/** Makes a registry that knows the built-in types. */
+	constructor(options?: TypeRegistryOptions);
+	/** Sets how a type's values are read and written, in arrays, ranges and records too. */
+	register(oid: number, codec: TypeCodec): void;
+	/** What is known about a type; those that are not built in are looked up when they are met. */
+	info(oid: number): TypeInfo | undefined;
+}
+import { ByteWriter } from "../_internal/_shared_1.d.ts";
+/** A growing buffer of outgoing messages. All integers are big-endian. */
+export declare class MessageWriter extends ByteWriter {
+	#private;
+	constructor();
+	/** Takes what was written away, and starts anew; call {@linkcode giveBack} once it is sent. */
+	take(): Uint8Array<ArrayBuffer>;
+	/** Returns the buffer that was taken last, to be written again. */
+	giveBack(): void;
+	/** Starts a message; its length is filled in by {@linkcode end}. */
+	begin(type: number): number;
+	/**
+	 * Ends the message that started here.
+	 *
+	 * @throws {DatabaseError} With code `bad_value` if it is longer than a server takes.
+	 */
+	end(start: number): void;
+	/** 64 bits. */
+	int64(value: bigint): void;
+	/** A double. */
+	float64(value: number): void;
+	/** Sets 16 bits that were written before. */
+	patchInt16(at: number, value: number): void;
+	/** Sets 32 bits that were written before. */
+	patchInt32(at: number, value: number): void;
+	/** Text as UTF-8, without an end. */
+	text(value: string): void;
+	/**
+	 * Text with a closing NUL.
+	 *
+	 * @throws {DatabaseError} With code `bad_query` if it contains one itself.
+	 */
+	cstring(value: string): void;
+	/** Text after its length in 32 bits, as a value of a Bind message. */
+	sizedText(value: string): void;
+	/** Bytes after their length in 32 bits. */
+	sizedBytes(value: Uint8Array): void;
+}
 export {};

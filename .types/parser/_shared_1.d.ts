@@ -186,7 +186,7 @@ export interface SchemaIssue {
 	/** The description of the problem: `must be an integer, not "80"`. */
 	readonly message: string;
 }
-import type { StandardSchema } from "../_internal/_shared_1.d.ts";
+import { StandardSchema } from "../_internal/_shared_1.d.ts";
 /**
  * The whole schema, whether defaults have been added, and the `type` that an enclosing schema gives
  * the same value.
@@ -327,7 +327,6 @@ export declare class JsonValueError extends TypeError {
 	/** Made by `stringify()`. */
 	constructor(code: "cycle" | "not-json" | "non-finite", message: string);
 }
-import { type ParseOptions } from "./_shared_2.d.ts";
 /**
  * A JSON text that builds only the values that are requested, in the manner of simdjson's On-Demand.
  *
@@ -392,7 +391,6 @@ export declare class JsonDocument {
 	/** The bytes of a value as they are in the document, not a copy; undefined for none. */
 	raw(pointer: string | JsonPointer): Uint8Array | undefined;
 }
-import type { JsonDialect } from "./_shared_2.d.ts";
 /**
  * Options for editing; every field is optional.
  *
@@ -586,6 +584,42 @@ export declare class JsonSyntaxError extends SyntaxError implements JsonLocation
 	constructor(code: JsonErrorCode, reason: string, location: JsonLocation, excerpt: string);
 }
 /**
+ * Options for formatting; every field is optional.
+ *
+ * @category JSON
+ */
+export interface FormatOptions extends Pick<ParseOptions, "dialect" | "bom"> {
+	/**
+	 * Spaces per level (at most 100), or the text that indents one level; 0 for one line.
+	 *
+	 * @default {2}
+	 */
+	indent?: number | string;
+	/** Order of members, as for `stringify()`. @default {"insertion"} */
+	keyOrder?: StringifyOptions["keyOrder"];
+	/** Keep a comma that follows the last member or item, as JSONC and JSON5 allow. @default {false} */
+	keepTrailingCommas?: boolean;
+}
+/**
+ * Reformats a JSON text: every number, string and member as written, and every comment of JSONC and JSON5 kept. One that ends a line
+ * stays after its member, others come before what follows them; on one line `// …` becomes a block comment. Apart from comments the
+ * result is plain JSON, without trailing commas unless `keepTrailingCommas` is set.
+ *
+ * @throws {JsonSyntaxError} If the text is malformed.
+ *
+ * @example
+ * ```ts
+ * import { format } from "@groundwork/std/parser/json";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const text = '{"port":80, // for the web\n "hosts":[],}';
+ * assertEquals(format(text, { dialect: "jsonc" }), '{\n  "port": 80, // for the web\n  "hosts": []\n}\n');
+ * ```
+ *
+ * @category JSON
+ */
+export declare function format(text: string, options?: FormatOptions): string;
+/**
  * A text that is not an I-Regexp, or one that is larger than the limits.
  *
  * @example
@@ -649,7 +683,6 @@ export declare class IRegexp {
 	/** Tells whether the expression matches some part of `text`. */
 	isFoundIn(text: string): boolean;
 }
-import { type StringifyOptions } from "./_shared_5.d.ts";
 /**
  * Options of a `JsonLinesParseStream`.
  *
@@ -707,7 +740,114 @@ export declare class JsonLinesStringifyStream extends TransformStream<unknown, U
 	/** Makes a stream; it fails with a `JsonValueError` for a value without a JSON form. */
 	constructor(options?: Omit<StringifyOptions, "indent">);
 }
-import { JsonPath } from "./_shared_3.d.ts";
+/**
+ * The grammar that a text follows: `json` is RFC 8259 to the letter, `jsonc` adds comments and a trailing comma, `json5` is
+ * the JSON5 specification 1.0.
+ *
+ * @category JSON
+ */
+export type JsonDialect = "json" | "jsonc" | "json5";
+/**
+ * Options for parsing a JSON text; every field is optional.
+ *
+ * @category JSON
+ */
+export interface ParseOptions {
+	/** The grammar. @default {"json"} */
+	dialect?: JsonDialect;
+	/**
+	 * The handling of a repeated key: the `last` (default) or the `first` value stays, it is an
+	 * `error`, or `all` values are kept in a `RepeatedMembers`.
+	 *
+	 * @default {"last"}
+	 */
+	duplicateKeys?: "last" | "first" | "error" | "all";
+	/**
+	 * The type of parsed numbers: a `bigint` for an integer from 2^53 on and a
+	 * number otherwise (default), always a `number` (the nearest double, as in `JSON.parse()`), or the
+	 * `source` text in a `JsonNumber`. As a number, `1e400` is Infinity and `-0` stays -0.
+	 *
+	 * @default {"bigint"}
+	 */
+	numbers?: "number" | "bigint" | "source";
+	/**
+	 * The handling of an escaped lone surrogate: `allow` (default) keeps it as RFC 8259 permits,
+	 * `error` refuses it as I-JSON (RFC 7493) does, `replace` makes it U+FFFD.
+	 *
+	 * @default {"allow"}
+	 */
+	loneSurrogates?: "allow" | "error" | "replace";
+	/**
+	 * The handling of a byte order mark at the start: `skip` (default) or `error`. JSON5 always skips
+	 * it.
+	 *
+	 * @default {"skip"}
+	 */
+	bom?: "error" | "skip";
+	/**
+	 * The maximum nesting depth. The parser does not recurse, so deep nesting costs only memory. Set
+	 * a limit if you pass the value to code that does recurse.
+	 *
+	 * @default {Infinity}
+	 */
+	maxDepth?: number;
+	/**
+	 * Called for every value from the inside out, with its key or index as text and the object or
+	 * array that holds it as `this`; what it returns takes the value's place, undefined removes it.
+	 * Streams and documents ignore it.
+	 *
+	 * @default {none}
+	 */
+	reviver?: (this: unknown, key: string, value: unknown) => unknown;
+}
+/**
+ * Parses a JSON text, from a string or from bytes of UTF-8.
+ *
+ * Objects are plain objects and `__proto__` is a key like any other. A parsed string of 13 or more
+ * UTF-16 units may keep the whole source text in memory.
+ *
+ * Bytes are decoded once as a whole; invalid UTF-8 is an error at its first byte. An input of more
+ * than 536,870,888 bytes may not fit in a string, and fails with the code `too-long`. Parse it as a
+ * stream instead.
+ *
+ * @param input The text.
+ * @param options The dialect, limits and conversions.
+ * @returns The value.
+ * @throws {JsonSyntaxError} If the text is not JSON in the chosen dialect, or an option
+ * forbids what it holds. Nothing else is thrown, whatever the text, except by a reviver.
+ *
+ * @example
+ * ```ts
+ * import { parse } from "@groundwork/std/parser/json";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(parse('{"key": [1, 2, 3]}'), { key: [1, 2, 3] });
+ * assertEquals(parse("9007199254740993"), 9007199254740993n);
+ * assertEquals(parse("[1, 3,] // two", { dialect: "jsonc" }), [1, 3]);
+ * ```
+ *
+ * @category Start here
+ */
+export declare function parse(input: string | Uint8Array, options?: ParseOptions): unknown;
+/**
+ * Checks a JSON text without building its value.
+ *
+ * @param input The text.
+ * @param options The dialect and limits; `duplicateKeys` and `numbers` concern values only and are ignored.
+ * @throws {JsonSyntaxError} Where `parse()` would.
+ *
+ * @example
+ * ```ts
+ * import { JsonSyntaxError, validate } from "@groundwork/std/parser";
+ * import { assertThrows } from "@std/assert";
+ *
+ * validate("[1, 2]");
+ * assertThrows(() => validate("[1, 2"), JsonSyntaxError);
+ * ```
+ *
+ * @category JSON
+ */
+export declare function validate(input: string | Uint8Array, options?: ParseOptions): void;
 /**
  * Options of a `JsonParseStream`.
  *
@@ -893,6 +1033,104 @@ export declare function diff(before: unknown, after: unknown): PatchOperation[];
  */
 export declare function mergePatch(value: unknown, patch: unknown): unknown;
 /**
+ * A value that a query selected, and where it is.
+ *
+ * @category JSON queries and patches
+ */
+export interface JsonPathNode {
+	/** The value itself, not a copy. */
+	value: unknown;
+	/** Its normalized path (RFC 9535 section 2.7), such as `$['items'][0]`. */
+	path: string;
+	/** Its keys and indices from the root. */
+	keys: (string | number)[];
+}
+/**
+ * Limits of a query.
+ *
+ * @category JSON queries and patches
+ */
+export interface JsonPathOptions {
+	/**
+	 * The most nodes that one step of the query may hold; twice as many may be visited in all,
+	 * filters included. 10,000,000 by default.
+	 */
+	maxNodes?: number;
+}
+/**
+ * A JSONPath query (RFC 9535), compiled once.
+ *
+ * Filters know the five functions of the standard; their regular expressions are I-Regexps and take
+ * linear time. Nothing recurses over the value.
+ *
+ * @example
+ * ```ts
+ * import { JsonPath } from "@groundwork/std/parser/json";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const store = { books: [{ title: "Go", price: 30 }, { title: "C", price: 20 }] };
+ * const cheap = new JsonPath("$.books[?@.price < 25].title");
+ * assertEquals(cheap.values(store), ["C"]);
+ * assertEquals(cheap.nodes(store)[0]?.path, "$['books'][1]['title']");
+ * ```
+ *
+ * @category JSON queries and patches
+ */
+export declare class JsonPath {
+	#private;
+	/** The query's text. */
+	readonly source: string;
+	/**
+	 * Compiles a query.
+	 *
+	 * @throws {JsonPathError} With code `syntax`, where it is malformed or not well-typed.
+	 */
+	constructor(query: string, options?: JsonPathOptions);
+	/**
+	 * The selected values, in the standard's order.
+	 *
+	 * @throws {JsonPathError} With code `too-large`, beyond `maxNodes`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { JsonPath } from "@groundwork/std/parser/json";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * assertEquals(new JsonPath("$[*].id").values([{ id: 1 }, { id: 2 }]), [1, 2]);
+	 * ```
+	 */
+	values(value: unknown): unknown[];
+	/**
+	 * The selected values with their paths.
+	 *
+	 * @throws {JsonPathError} With code `too-large`, beyond `maxNodes`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { JsonPath } from "@groundwork/std/parser/json";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const [node] = new JsonPath("$..id").nodes({ user: { id: 7 } });
+	 * assertEquals([node?.path, node?.value], ["$['user']['id']", 7]);
+	 * ```
+	 */
+	nodes(value: unknown): JsonPathNode[];
+}
+/**
+ * Writes keys and indices as a normalized path (RFC 9535 section 2.7).
+ *
+ * @example
+ * ```ts
+ * import { normalizedPath } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(normalizedPath(["books", 1, "title"]), "$['books'][1]['title']");
+ * ```
+ *
+ * @category JSON queries and patches
+ */
+export declare function normalizedPath(keys: readonly (string | number)[]): string;
+/**
  * A JSON Pointer that is malformed, or that leads nowhere when it must lead somewhere.
  *
  * @example
@@ -982,6 +1220,296 @@ export declare class JsonPointer {
 	 */
 	remove(value: unknown): unknown;
 }
+/**
+ * Options of a {@linkcode JsonSchema}.
+ *
+ * @category JSON Schema
+ */
+export interface JsonSchemaOptions {
+	/** Other schemas that references lead to, by URI. Nothing is fetched. @default {none} */
+	documents?: Readonly<Record<string, unknown>>;
+	/**
+	 * The base URI of relative references. The schema's own `$id` takes precedence.
+	 *
+	 * @default {"schema:/document"}
+	 */
+	uri?: string;
+	/**
+	 * The draft of a schema without `$schema`.
+	 *
+	 * @default {`"2020-12"`, or `"07"` if any `items` is a list; `documents` follow the main schema}
+	 */
+	draft?: "2020-12" | "07";
+	/**
+	 * Whether a value must have its `format` and `contentEncoding`. A schema is then refused if it has one
+	 * that cannot be checked.
+	 *
+	 * @default {false}
+	 */
+	checkFormats?: boolean;
+	/**
+	 * The keywords that a schema may have although they check nothing: your own, or `"format"` for
+	 * unknown formats. `true` allows all, as the specification does.
+	 *
+	 * @default {none, apart from known annotations and names that begin with `x-`}
+	 */
+	allowKeywords?: readonly string[] | true;
+}
+/**
+ * A value that {@linkcode JsonSchema.parse} has refused.
+ *
+ * @example
+ * ```ts
+ * import { JsonSchema, SchemaValidationError } from "@groundwork/std/parser/json";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const error = assertThrows(
+ *   () => JsonSchema.strict({ type: "string" }).parse(1),
+ *   SchemaValidationError,
+ * );
+ * assertEquals(error.issues[0]?.keyword, "type");
+ * ```
+ *
+ * @category JSON Schema
+ */
+export declare class SchemaValidationError extends Error {
+	/** Always `"SchemaValidationError"`. */
+	readonly name = "SchemaValidationError";
+	/** The problems of the value in order, at most 100. */
+	readonly issues: readonly SchemaIssue[];
+	/** Made by `JsonSchema`. The message names the first issue. */
+	constructor(issues: readonly SchemaIssue[]);
+}
+/** The keys that an object's schema requires. */
+type RequiredKeys<Source> = Source extends {
+	required: readonly (infer Key)[];
+} ? Key : never;
+/** The keys that are certain to be there; with `Filled`, also those with a default. */
+type PresentKeys<Source, Members, Filled> = RequiredKeys<Source> | (Filled extends true ? {
+	[Key in keyof Members]: Members[Key] extends {
+		default: NonNullable<unknown>;
+	} ? Key : never;
+}[keyof Members] : never);
+/** The types of `type` by their names. */
+interface Types<Source, Filled> {
+	string: string;
+	number: number;
+	integer: number;
+	boolean: boolean;
+	null: null;
+	array: Source extends {
+		items: infer Item;
+	} ? Instance<Item, Filled>[] : unknown[];
+	object: Source extends {
+		properties: infer Members;
+	} ? {
+		[Key in keyof Members & PresentKeys<Source, Members, Filled>]: Instance<Members[Key], Filled>;
+	} & {
+		[Key in Exclude<keyof Members, PresentKeys<Source, Members, Filled>>]?: Instance<Members[Key], Filled>;
+	} : Record<string, unknown>;
+}
+/** The type of the values that satisfy a schema; with `Filled`, after its defaults are added. */
+type Instance<Source, Filled = false> = Source extends {
+	const: infer Value;
+} ? Value : Source extends {
+	enum: readonly (infer Value)[];
+} ? Value : Source extends {
+	type: infer Type;
+} ? Types<Source, Filled>[TypeNames<Source, Type> & keyof Types<Source, Filled>] : Source extends {
+	anyOf: readonly (infer One)[];
+} | {
+	oneOf: readonly (infer One)[];
+} ? Instance<One, Filled> : unknown;
+/**
+ * A JSON Schema of draft 2020-12, with dynamic references, unevaluated members and vocabularies, or
+ * of draft-07. `format` and `contentEncoding` are checked only if you set `checkFormats`, and the other
+ * `content…` keywords never are. Patterns run as JavaScript regular expressions, which can be very slow, so use
+ * only trusted schemas. Apart from patterns, the work is linear in the size of the value.
+ *
+ * A member that is `undefined` counts as absent. Only the own properties of a class instance are
+ * checked. A `Map`, a `Date` or an instance with only getters does not match the type `object`.
+ *
+ * @example
+ * ```ts
+ * import { JsonSchema } from "@groundwork/std/parser/json";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const schema = new JsonSchema({ properties: { port: { type: "integer", maximum: 65535 } }, required: ["port"] });
+ * assertEquals(schema.isValid({ port: 80 }), true);
+ * assertEquals(schema.validate({ port: "80" }), [
+ *   { path: "/port", keyword: "type", message: 'must be an integer, not "80"' },
+ * ]);
+ * ```
+ *
+ * @category Start here
+ */
+export declare class JsonSchema<Value = unknown, Output = Value> {
+	#private;
+	/** Exists for the type checker only. */
+	readonly "~valid": Value;
+	/**
+	 * Reads a schema.
+	 *
+	 * @throws {JsonSchemaError} If the schema, or one that its references lead to, breaks the rules for schemas or is written
+	 * for another draft. Also for a keyword that would check nothing, such as a misspelt one, unless it is in `allowKeywords`.
+	 */
+	constructor(schema: unknown, options?: JsonSchemaOptions);
+	/**
+	 * Reads a schema that is written out in the program, and infers the type of its values from `type`, `properties`, `required`,
+	 * `items`, `enum`, `const`, `anyOf` and `oneOf`. In `parse()` and as a Standard Schema, it adds the `default` of each
+	 * absent property to a copy of the value.
+	 *
+	 * Unlike {@linkcode JsonSchema.strict}, it keeps undeclared properties.
+	 *
+	 * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword of another type, such
+	 * as `minLength` on an array.
+	 */
+	static typed<const Source extends object>(schema: Source, options?: Pick<JsonSchemaOptions, "allowKeywords">): JsonSchema<Instance<Source>, Instance<Source, true>>;
+	/**
+	 * Reads a schema that is written out in the program, and infers the type of its values. It checks
+	 * `format`, and reports a missing property at the property's own path. In `parse()` and as a Standard
+	 * Schema, it returns a copy of a valid value with the `default` of each absent property, and without
+	 * the properties that the schema does not declare. It refuses the value if that copy is not valid, or if an
+	 * object with `patternProperties` would lose a key. As in
+	 * OpenAPI, a string with the format `binary` stands for an upload: its value is a `File`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { JsonSchema } from "@groundwork/std/parser/json";
+	 * import { assertEquals, assertThrows } from "@std/assert";
+	 *
+	 * const profile = JsonSchema.strict({ type: "object", properties: { bio: { type: "string" } } });
+	 * assertEquals(profile.parse({ bio: "x", admin: true }), { bio: "x" });
+	 * assertThrows(() => JsonSchema.strict({ type: "string", minlength: 8 }));
+	 * ```
+	 *
+	 * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword of another type, such
+	 * as `minLength` on an array, and for `$dynamicRef`. Also for a broken reference or pattern.
+	 */
+	static strict<const Source extends object>(schema: Source, options?: Pick<JsonSchemaOptions, "allowKeywords">): JsonSchema<StrictInstance<Source, false>, StrictInstance<Source, true>>;
+	/**
+	 * Whether {@linkcode JsonSchema.strict} made the schema.
+	 *
+	 * @internal
+	 */
+	get "~strict"(): boolean;
+	/**
+	 * Makes the judge of one response of a strict route. A program's own values may be deeper than a request.
+	 *
+	 * @internal
+	 */
+	"~judge"(): unknown;
+	/**
+	 * Returns a function that writes the declared part of a response as JSON, and `undefined` for a value
+	 * that it leaves to `~judge`.
+	 *
+	 * @internal
+	 */
+	"~writer"(stringify: (value: unknown) => string | undefined): (value: unknown) => string | undefined;
+	/** The schema as a Standard Schema, which `validate()` of `web` and the services of `rpc` take. */
+	get "~standard"(): StandardSchema<Value, Output>["~standard"];
+	/**
+	 * Tells whether a value satisfies the schema.
+	 *
+	 * @throws {JsonSchemaError} For a reference that cannot be resolved or is circular, and for a value so deep that more than
+	 * 1,000 schemas apply inside one another.
+	 *
+	 * @example
+	 * ```ts
+	 * import { JsonSchema } from "@groundwork/std/parser/json";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * assertEquals(new JsonSchema({ type: "integer", minimum: 1 }).isValid(0), false);
+	 * ```
+	 */
+	isValid(value: unknown): boolean;
+	/**
+	 * Lists the problems of a value in order, at most 100; none if it is valid.
+	 *
+	 * @throws {JsonSchemaError} As `isValid()`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { JsonSchema } from "@groundwork/std/parser/json";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const issues = new JsonSchema({ required: ["port"] }).validate({});
+	 * assertEquals(issues.map(({ keyword }) => keyword), ["required"]);
+	 * ```
+	 */
+	validate(value: unknown): SchemaIssue[];
+	/**
+	 * Returns a valid value with its type. A typed schema adds its defaults, and a strict one also removes the undeclared
+	 * properties. The given value is never changed.
+	 *
+	 * @example
+	 * ```ts
+	 * import { JsonSchema, SchemaValidationError } from "@groundwork/std/parser/json";
+	 * import { assertEquals, assertThrows } from "@std/assert";
+	 *
+	 * const config = JsonSchema.strict({ type: "object", properties: { port: { type: "integer", default: 80 } } });
+	 * assertEquals(config.parse({}).port, 80);
+	 * assertEquals(assertThrows(() => config.parse({ port: "80" }), SchemaValidationError).issues[0]?.path, "/port");
+	 * ```
+	 *
+	 * @throws {SchemaValidationError} If the value is invalid, or nested too deeply.
+	 * @throws {JsonSchemaError} For a reference that cannot be resolved or is circular.
+	 */
+	parse(value: unknown): Output;
+}
+/**
+ * Options for writing a JSON text; every field is optional.
+ *
+ * @category JSON
+ */
+export interface StringifyOptions {
+	/**
+	 * Spaces per level (at most 100), or the text that indents one level.
+	 *
+	 * @default {none: one line}
+	 */
+	indent?: number | string;
+	/**
+	 * Order of members: `insertion` (default), `sorted` by UTF-16 code units as RFC 8785 sorts, or a
+	 * comparison of two keys.
+	 *
+	 * @default {"insertion"}
+	 */
+	keyOrder?: "insertion" | "sorted" | ((a: string, b: string) => number);
+	/**
+	 * The output for NaN and the infinities: an `error` (default), `null` as in `JSON.stringify()`,
+	 * or the `literal` that JSON5 has for them.
+	 *
+	 * @default {"error"}
+	 */
+	nonFinite?: "null" | "error" | "literal";
+}
+/**
+ * Writes a value as JSON.
+ *
+ * `toJSON()`, `undefined`, functions, symbols, boxed values and numbers of `JSON.rawJSON()` are treated as by `JSON.stringify`; a `Map`, a `Set`,
+ * bytes and the like, which it would empty, are refused. Bigints are
+ * written as integers, a `JsonNumber` as it was read (in JSON's notation, if that was JSON5) and a `RepeatedMembers` under its key once for
+ * each value. Half a surrogate pair is written as an escape. Levels are limited by memory only.
+ *
+ * @param value The value.
+ * @param options Layout and order.
+ * @returns The text.
+ * @throws {JsonValueError} For a value that contains itself, or has no JSON form, and
+ * for NaN and infinities unless `nonFinite` allows them.
+ *
+ * @example
+ * ```ts
+ * import { stringify } from "@groundwork/std/parser/json";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(stringify({ b: 1n, a: [true, null] }), '{"b":1,"a":[true,null]}');
+ * assertEquals(stringify({ b: 1, a: 2 }, { indent: 2, keyOrder: "sorted" }), '{\n  "a": 2,\n  "b": 1\n}');
+ * ```
+ *
+ * @category JSON
+ */
+export declare function stringify(value: unknown, options?: StringifyOptions): string;
 /**
  * The kind of a token.
  *
@@ -1153,6 +1681,171 @@ export declare class RepeatedMembers {
 	/** For `JSON.stringify()`, which can write a key once: the last value, as `parse()` takes it by default. */
 	toJSON(): unknown;
 }
+/**
+ * One row of a {@linkcode Lexer}'s table. Give exactly one of `pattern` and `literal`.
+ *
+ * @category Lexers and parsers
+ */
+export interface TokenRule<K extends string = string> {
+	/** Kind of the token; several rules may share one. */
+	readonly name: K;
+	/**
+	 * A `RegExp`, or the source of one with the flag `u`. It matches what the `RegExp` matches at that
+	 * place, in whole code points. `^` and `$` match at the ends of each line. An alternative that an
+	 * earlier one hides, as in `/=|==/`, is refused.
+	 *
+	 * A pattern with an assertion (`\b`, an anchor, lookaround), a back-reference, a range of surrogates
+	 * or other irregular syntax runs as a `RegExp`, and may backtrack. If it matches no characters, it
+	 * counts only where it changes the mode, and once in a place.
+	 */
+	readonly pattern?: string | RegExp;
+	/** Text that stands for exactly itself. */
+	readonly literal?: string;
+	/** Match letters in either case, as SQL and Pascal do with their keywords. */
+	readonly ignoreCase?: boolean;
+	/** Leave the token out of the buffer (white space, comments); see {@linkcode Lexer.tokenize}. */
+	readonly skip?: boolean;
+	/** Modes in which the rule applies. Default `["main"]`. */
+	readonly modes?: readonly string[];
+	/** Mode to enter after the token; `pop` goes back to the one before. */
+	readonly push?: string;
+	/**
+	 * Go back to the mode that was entered from. In the outermost mode it does nothing. A text must not end
+	 * in a mode that has such a rule, unless a line break would leave the mode.
+	 */
+	readonly pop?: boolean;
+}
+/**
+ * Options of a {@linkcode Lexer}.
+ *
+ * @category Lexers and parsers
+ */
+export interface LexerOptions {
+	/** Modes that nest deeper than this stop nesting: the token is reported as an error. Default 10,000. */
+	maxModeDepth?: number;
+	/** Compile the table when it is first used instead of in the constructor; errors in it are then thrown on first use. Default false. */
+	lazy?: boolean;
+}
+/**
+ * Kind of a run of characters that no rule matches.
+ *
+ * @category Lexers and parsers
+ */
+export declare const ERROR_TOKEN = 0;
+/**
+ * Kind of the token that ends every buffer.
+ *
+ * @category Lexers and parsers
+ */
+export declare const END_TOKEN = 1;
+/**
+ * The tokens of a text as three arrays, so that a million tokens are three allocations and not a million objects. The last
+ * token is always {@linkcode END_TOKEN}.
+ *
+ * @see {@linkcode Lexer} for an example.
+ *
+ * @category Lexers and parsers
+ */
+export declare class TokenBuffer {
+	#private;
+	/** Kind of each token. */
+	kinds: Uint16Array;
+	/** Start offset of each token. */
+	starts: Uint32Array;
+	/** End offset of each token. */
+	ends: Uint32Array;
+	/** Number of tokens, the end token included. */
+	length: number;
+	/**
+	 * The token that entered a mode which the text has not left. An empty {@linkcode ERROR_TOKEN} then
+	 * precedes the end token.
+	 */
+	unclosed: Span | undefined;
+	/** @ignore The skipped tokens in a mode that a skipped token has opened. */
+	inner: Set<number> | undefined;
+	/** Appends a token. Amortised O(1). */
+	push(kind: number, start: number, end: number): void;
+}
+/**
+ * A lexer made from a table of rules. The whole table becomes one deterministic automaton over classes of characters;
+ * reading a token is two array look-ups per character. Of the rules that match, the one with the longest match wins; of equal
+ * matches, the earlier rule.
+ *
+ * Lexing is linear in the text: a rule that reads far ahead and fails is remembered and not tried again from the same
+ * state and place (T. Reps, "Maximal-munch tokenization in linear time", 1998). The exception is a
+ * {@linkcode TokenRule.pattern} that runs as a `RegExp`, which takes that expression's time at each token.
+ *
+ * @example
+ * ```ts
+ * import { Lexer } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const lexer = new Lexer([
+ *   { name: "space", pattern: "\\s+", skip: true },
+ *   { name: "let", literal: "let" },
+ *   { name: "name", pattern: "[A-Za-z_]\\w*" },
+ *   { name: "number", pattern: "\\d+" },
+ *   { name: "=", literal: "=" },
+ * ]);
+ * const text = "let letter = 42";
+ * const tokens = lexer.tokenize(text);
+ * const seen = Array.from({ length: tokens.length }, (_, i) => lexer.nameOf(tokens.kinds[i]!));
+ * assertEquals(seen, ["let", "name", "=", "number", "end"]);
+ * ```
+ *
+ * @category Start here
+ */
+export declare class Lexer<K extends string = string> {
+	#private;
+	/**
+	 * The names of the token kinds, indexed by number. Kinds 0 and 1 are always the built-in `error`
+	 * and `end`, even if your rules also use these names.
+	 */
+	readonly names: readonly string[];
+	/**
+	 * Compiles the table.
+	 *
+	 * @throws {LexerDefinitionError} If a pattern is malformed, matches the empty text, names an unknown mode, or the table
+	 * needs more than 20,000 states. Also if a rule, or a part of one, can never match.
+	 */
+	constructor(rules: readonly TokenRule<K>[], options?: LexerOptions);
+	/**
+	 * Returns the number of a token kind. A rule named `error` or `end` takes precedence over the
+	 * built-in kind.
+	 *
+	 * @throws {TypeError} If no kind has this name.
+	 */
+	kind(name: K | "error" | "end"): number;
+	/**
+	 * Name of a kind.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42");
+	 * assertEquals(lexer.nameOf(stream.kind), "number");
+	 * ```
+	 */
+	nameOf(kind: number): string;
+	/** @ignore Whether a rule of this name has `skip`. */
+	skips(name: K): boolean;
+	/**
+	 * Splits a text into tokens. A run of characters that no rule matches becomes one
+	 * {@linkcode ERROR_TOKEN}; nothing is thrown. Pass `skipped` to collect the tokens of rules with
+	 * `skip`, such as comments for a formatter. A leading byte order mark is in no token. O(length).
+	 */
+	tokenize(text: string, skipped?: TokenBuffer): TokenBuffer;
+	/**
+	 * As `tokenize()`, for a caller that neither shows the arrays nor adds to them. They may have the
+	 * tokens of other texts behind their own.
+	 *
+	 * @internal
+	 */
+	"~tokenize"(text: string, skipped?: TokenBuffer): TokenBuffer;
+}
 /** A statement that is about to run. */
 export interface LuaLine {
 	/** Its line. */
@@ -1164,6 +1857,150 @@ export interface LuaLine {
 }
 /** A function of Lua: takes values, returns one or a list. */
 export type LuaFunction = (...args: any[]) => unknown;
+/** Errors that a host gets. */
+/** An error that a program raised and did not catch, or a program that is not valid Lua. */
+export declare class LuaError extends Error {
+	readonly code: "syntax" | "runtime";
+	readonly value: unknown;
+	readonly trace: readonly string[];
+	readonly incomplete: boolean;
+	/** Always `"LuaError"`. */
+	readonly name = "LuaError";
+	/**
+	 * An error of a program.
+	 *
+	 * @param code `syntax` for invalid Lua, `runtime` otherwise.
+	 * @param message The message, prefixed with the position: `script:3: attempt to …`.
+	 * @param value The value that was raised; usually a string.
+	 * @param trace The positions of the active calls, innermost first.
+	 * @param incomplete Whether more text could complete the program.
+	 */
+	constructor(code: "syntax" | "runtime", message: string, value: unknown, trace?: readonly string[], incomplete?: boolean);
+}
+/** A program that has reached a limit, or was ended by its host. No `pcall` inside it stops that. */
+export declare class LuaLimitError extends Error {
+	readonly code: "steps" | "memory" | "time" | "aborted";
+	/** Always `"LuaLimitError"`. */
+	readonly name = "LuaLimitError";
+	/**
+	 * A limit that was reached.
+	 *
+	 * @param code `steps`, `memory`, `time` or `aborted`.
+	 * @param message The description of the limit that was reached.
+	 * @param options The cause.
+	 */
+	constructor(code: "steps" | "memory" | "time" | "aborted", message: string, options?: ErrorOptions);
+}
+/** Limits of a {@linkcode Lua} state. */
+export interface LuaLimits {
+	/** The approximate limit on calls and loop iterations in one run. Default unlimited. */
+	maxSteps?: number;
+	/** The maximum call depth. Default 20,000, as in Lua 5.1. */
+	maxDepth?: number;
+	/** Bytes that a run may add to the memory of the process, as far as the engine has not freed them. Default unlimited. */
+	maxBytes?: number;
+}
+/** Options of a {@linkcode Lua} state. */
+export interface LuaOptions {
+	/** Limits. */
+	limits?: LuaLimits;
+	/** Receives the output of programs, a line at a time, in bytes. Default `console.log`, as UTF-8. */
+	print?: (line: string) => void;
+	/**
+	 * Whether programs get `io`, `os` and `debug`: they can then do anything that the process can. Default false.
+	 */
+	system?: boolean;
+	/** Returns how much memory the process uses, in bytes; needed for `maxBytes` and `collectgarbage("count")`. */
+	memoryUsage?: () => number;
+}
+/** Options of a run. */
+export interface LuaRunOptions {
+	/** Ends the run when it is aborted. */
+	signal?: AbortSignal;
+	/**
+	 * The processor time by which {@linkcode LuaRun.step} may exceed its budget where the program cannot pause: in a pattern, a
+	 * metamethod or a callback of the library. The run then ends with the code `time`. Default unlimited.
+	 */
+	maxOverrunMs?: number;
+}
+/**
+ * A state of Lua 5.1: global variables, and the programs that share them.
+ *
+ * Strings are bytes: a JavaScript string with one character (0 to 255) per byte. {@linkcode encodeLua} makes one from
+ * text. Numbers are doubles, tables are {@linkcode LuaTable}, nil is `undefined`.
+ *
+ * @example
+ * ```ts
+ * import { Lua } from "@groundwork/std/parser/lua";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const lua = new Lua();
+ * lua.globals.set("double", (value: number) => value * 2);
+ * assertEquals(lua.run("local x = double(4) return x, x / 3"), [8, 8 / 3]);
+ * ```
+ */
+export declare class Lua {
+	#private;
+	/** The global variables. */
+	readonly globals: LuaTable;
+	/**
+	 * Makes a state with the libraries of Lua that touch nothing outside (base, coroutine, table, string, math), and
+	 * those that Redis adds: `bit`, `cjson`, `cmsgpack` and `struct`.
+	 */
+	constructor(options?: LuaOptions);
+	/** Counts the work of a host function as that many steps, so that limits and pauses come in time. */
+	spend(steps: number): void;
+	/**
+	 * Compiles a program; its function takes its arguments as `...`.
+	 *
+	 * @param source The program, as text or as bytes. It may begin with the byte order mark of UTF-8.
+	 * @param name Its name in messages: `@file`, `=name`, or the source itself by default.
+	 * @throws {LuaError} With the code `syntax`.
+	 */
+	load(source: string | Uint8Array, name?: string): LuaFunction;
+	/**
+	 * Like {@linkcode Lua.load}, for a program that is a Lua string already.
+	 *
+	 * @param onLine For debuggers: called before each statement at which the program can pause; `true` pauses it.
+	 * @throws {LuaError} With the code `syntax`.
+	 */
+	loadBytes(bytes: string, name?: string, onLine?: (at: LuaLine) => boolean): LuaFunction;
+	/**
+	 * Runs a program, or a function of one, to its end; returns its results.
+	 *
+	 * @throws {LuaError} When the program is not valid Lua, or raises an error.
+	 * @throws {LuaLimitError} When it reaches a limit, or is aborted.
+	 */
+	run(program: string | Uint8Array | LuaFunction, args?: readonly unknown[], options?: LuaRunOptions): unknown[];
+	/**
+	 * Starts a program that can be run a piece at a time, so that other work can run in between.
+	 *
+	 * @throws {LuaError} When it is not valid Lua.
+	 */
+	start(program: string | Uint8Array | LuaFunction, args?: readonly unknown[], options?: LuaRunOptions): LuaRun;
+}
+/** A program that runs a piece at a time; see {@linkcode Lua.start}. */
+export interface LuaRun {
+	/** The values that the program returned; empty while it runs. */
+	readonly results: unknown[];
+	/**
+	 * Continues for about that many milliseconds; true when the program has ended.
+	 *
+	 * @throws {LuaError} When the program raises an error.
+	 * @throws {LuaLimitError} When it reaches a limit, or is aborted.
+	 */
+	step(budgetMs: number): boolean;
+}
+/** Text as a Lua string: its bytes in UTF-8, one character per byte. */
+export declare function encodeLua(text: string): string;
+/** A Lua string as text; bytes that are not UTF-8 become U+FFFD. */
+export declare function decodeLua(bytes: string): string;
+/**
+ * Raises an error from a function that the host gives to programs.
+ *
+ * @param value The error value. A string is prefixed with the position of the call.
+ */
+export declare function raiseLuaError(value: unknown): never;
 /**
  * A Lua table.
  *
@@ -1239,7 +2076,6 @@ export interface MonkeyFiles {
 }
 /** The builtins by module, `""` for those that need no `import`; for editors and for reading along. */
 export declare const MONKEY_BUILTINS: Readonly<Record<string, readonly string[]>>;
-import type { FunctionCode } from "./_shared_2.d.ts";
 /** A place in the source from which calls are made or errors come. */
 interface Site {
 	readonly code: FunctionCode;
@@ -1258,6 +2094,446 @@ export declare class CompiledCode {
 	/** Releases finished programs, and from time to time everything. No code may be running. */
 	release(): void;
 }
+/** The fields that all nodes of a Monkey syntax tree share. */
+export interface NodeBase {
+	/** Offset of the first character in the source. */
+	readonly start: number;
+	/** Offset after the last character. */
+	readonly end: number;
+	/** Height of the tree below, 1 for a leaf. The parser and `quote` refuse trees beyond {@linkcode MAX_TREE_DEPTH}. */
+	readonly depth: number;
+}
+/** A tree may not be higher than this; it keeps every pass over trees within the host's stack. */
+export declare const MAX_TREE_DEPTH = 1000;
+/** `5`; a bigint where a double would not be exact. */
+export interface IntegerNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Integer";
+	/** Its value. */
+	readonly value: number | bigint;
+}
+/** `1.5` */
+export interface FloatNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Float";
+	/** Its value. */
+	readonly value: number;
+}
+/** `true`, `false` */
+export interface BooleanNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Boolean";
+	/** Its value. */
+	readonly value: boolean;
+}
+/** `null` */
+export interface NullNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Null";
+}
+/** `"text"`, escapes resolved */
+export interface StringNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "String";
+	/** Its value. */
+	readonly value: string;
+}
+/** `"a ${b} c"` */
+export interface TemplateNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Template";
+	/** Text and expressions in turn. */
+	readonly parts: readonly Expression[];
+}
+/** `name` */
+export interface IdentifierNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Identifier";
+	/** The name. */
+	readonly name: string;
+	/**
+	 * The location of the value; set by the resolver.
+	 * @ignore
+	 */
+	binding?: Binding;
+	/** Whether the value may not be there yet; set by the resolver. */
+	unsure?: boolean;
+	/**
+	 * The meaning of the name while that value is unset: the same name in an outer scope.
+	 * @ignore
+	 */
+	outer?: IdentifierNode;
+}
+/** `!a`, `-a` */
+export interface PrefixNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Prefix";
+	/** The operator. */
+	readonly operator: "!" | "-";
+	/** The right operand. */
+	readonly right: Expression;
+}
+/** Operators that evaluate both sides. */
+export type InfixOperator = "+" | "-" | "*" | "/" | "%" | "==" | "!=" | "<" | ">" | "<=" | ">=";
+/** `a + b` */
+export interface InfixNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Infix";
+	/** The operator. */
+	readonly operator: InfixOperator;
+	/** The left operand. */
+	readonly left: Expression;
+	/** The right operand. */
+	readonly right: Expression;
+}
+/** `a && b`, `a || b`: the right side is evaluated only if it is needed */
+export interface LogicalNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Logical";
+	/** The operator. */
+	readonly operator: "&&" | "||";
+	/** The left operand. */
+	readonly left: Expression;
+	/** The right operand. */
+	readonly right: Expression;
+}
+/** `if (a) { b } else { c }`; `else if` is an alternative with one statement */
+export interface IfNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "If";
+	/** The condition. */
+	readonly condition: Expression;
+	/** Runs if it holds. */
+	readonly consequence: BlockNode;
+	/** Runs if it does not; null where there is none. */
+	readonly alternative: BlockNode | null;
+}
+/** `fn(a, b) { … }` */
+export interface FunctionNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Function";
+	/** Name of the `let` it is the value of, or `""`. */
+	readonly name: string;
+	/** The parameters. */
+	readonly parameters: readonly IdentifierNode[];
+	/** The body. */
+	readonly body: BlockNode;
+	/**
+	 * Slots and captures; set by the resolver.
+	 * @ignore
+	 */
+	code?: FunctionCode;
+}
+/** `macro(a) { … }` */
+export interface MacroNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Macro";
+	/** The parameters. */
+	readonly parameters: readonly IdentifierNode[];
+	/** The body. */
+	readonly body: BlockNode;
+}
+/** `f(a, b)` */
+export interface CallNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Call";
+	/** The called expression. */
+	readonly callee: Expression;
+	/** The arguments. */
+	readonly args: readonly Expression[];
+}
+/** `[a, b]` */
+export interface ArrayNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Array";
+	/** The elements. */
+	readonly items: readonly Expression[];
+}
+/** `{a: b}` */
+export interface HashNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Hash";
+	/** Keys and values. */
+	readonly pairs: readonly (readonly [Expression, Expression])[];
+}
+/** `a[b]`, and `a.b` with a string for the index */
+export interface IndexNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Index";
+	/** The indexed expression. */
+	readonly object: Expression;
+	/** The index. */
+	readonly index: Expression;
+}
+/** `a = b`, `a[i] = b`; `a += b` is `a = a + b` with `operator` set and the target evaluated once */
+export interface AssignNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Assign";
+	/** The target of the assignment. */
+	readonly target: IdentifierNode | IndexNode;
+	/** The operator. */
+	readonly operator: InfixOperator | null;
+	/** Its value. */
+	readonly value: Expression;
+}
+/** `quote(a)`; `holes` are the operands of the `unquote`s inside, in order, where `template` has {@linkcode HoleNode}s */
+export interface QuoteNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Quote";
+	/** The quoted tree. */
+	readonly template: Expression;
+	/** The unquoted expressions. */
+	readonly holes: readonly Expression[];
+}
+/** Stands in a quoted tree for the value of an `unquote` */
+export interface HoleNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Hole";
+	/** The index. */
+	readonly index: number;
+}
+/** `import("name")` */
+export interface ImportNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Import";
+	/** Name of the module. */
+	readonly specifier: string;
+}
+/** An expression. */
+export type Expression = IntegerNode | FloatNode | BooleanNode | NullNode | StringNode | TemplateNode | IdentifierNode | PrefixNode | InfixNode | LogicalNode | IfNode | FunctionNode | MacroNode | CallNode | ArrayNode | HashNode | IndexNode | AssignNode | QuoteNode | HoleNode | ImportNode;
+/** `let a = b;` */
+export interface LetNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Let";
+	/** The name. */
+	readonly name: IdentifierNode;
+	/** Its value. */
+	readonly value: Expression;
+}
+/** `return a;` */
+export interface ReturnNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Return";
+	/** Its value. */
+	readonly value: Expression | null;
+}
+/** An expression for its effect, or the value of a block if it is last. */
+export interface ExpressionStatementNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "ExpressionStatement";
+	/** The expression. */
+	readonly expression: Expression;
+}
+/** `while (a) { … }` */
+export interface WhileNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "While";
+	/** The condition. */
+	readonly condition: Expression;
+	/** The body. */
+	readonly body: BlockNode;
+}
+/** `for (a in b) { … }` */
+export interface ForNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "For";
+	/** The name. */
+	readonly name: IdentifierNode;
+	/** The collection to iterate over. */
+	readonly iterable: Expression;
+	/** The body. */
+	readonly body: BlockNode;
+	/**
+	 * Slot of the iterator; set by the resolver.
+	 * @ignore
+	 */
+	iterator?: Binding;
+}
+/** `break;` */
+export interface BreakNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Break";
+}
+/** `continue;` */
+export interface ContinueNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Continue";
+}
+/** A statement. */
+export type Statement = LetNode | ReturnNode | ExpressionStatementNode | WhileNode | ForNode | BreakNode | ContinueNode;
+/** `{ … }` */
+export interface BlockNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Block";
+	/** The statements. */
+	readonly statements: readonly Statement[];
+}
+/** A whole file. */
+export interface ProgramNode extends NodeBase {
+	/** The kind of node. */
+	readonly kind: "Program";
+	/** The statements. */
+	readonly statements: readonly Statement[];
+}
+/** Any node. */
+export type MonkeyNode = Expression | Statement | BlockNode | ProgramNode;
+/** The children of a node in the order of evaluation; for `walk` and `fold` of the toolkit. */
+export declare function childrenOf(node: MonkeyNode): readonly MonkeyNode[];
+/** Height of a tree with these children. */
+export declare function depthOf(children: readonly {
+	readonly depth: number;
+}[]): number;
+/**
+ * A local variable or parameter of one function.
+ * @ignore
+ */
+export declare class Variable {
+	readonly name: string;
+	readonly slot: number;
+	captured: boolean;
+	/** Assigned after its `let`, or captured before it. */
+	changes: boolean;
+	/** A parameter: there when the function starts. */
+	readonly parameter: boolean;
+	constructor(name: string, slot: number, parameter: boolean);
+	get boxed(): boolean;
+}
+/**
+ * A top-level name.
+ * @ignore
+ */
+export interface GlobalSlot {
+	readonly name: string;
+	readonly slot: number;
+	/** `let`s and assignments seen; the compilers may rely on a slot that has exactly one. */
+	writes: number;
+	/** The function literal of that one `let`, if it is one. */
+	literal: FunctionNode | undefined;
+}
+/**
+ * The location of a name's value.
+ * @ignore
+ */
+export type Binding = {
+	readonly scope: "global";
+	readonly global: GlobalSlot;
+} | {
+	readonly scope: "local";
+	readonly variable: Variable;
+} | {
+	readonly scope: "free";
+	readonly index: number;
+	readonly variable: Variable;
+} | {
+	readonly scope: "builtin";
+	readonly value: unknown;
+};
+/**
+ * One captured variable: from a slot of the function around, or from its own captures.
+ * @ignore
+ */
+export interface Capture {
+	readonly variable: Variable;
+	readonly fromSlot: boolean;
+	readonly index: number;
+}
+/**
+ * The resolved form of one function literal, and each engine's compiled form of it.
+ * @ignore
+ */
+export declare class FunctionCode {
+	readonly name: string;
+	readonly node: FunctionNode | ProgramNode;
+	readonly source: SourceText;
+	readonly parameters: readonly Variable[];
+	readonly captures: Capture[];
+	/** Slots of a frame: parameters, then locals. */
+	slotCount: number;
+	/** Calls and loop turns seen by the VM; decides when the JIT compiles. */
+	heat: number;
+	/** Compiled forms, made on first use by their engines. */
+	evaluator: unknown;
+	bytecode: unknown;
+	jit: unknown;
+	wasm: unknown;
+	constructor(name: string, node: FunctionNode | ProgramNode, source: SourceText, parameters: readonly Variable[]);
+	get statements(): readonly Statement[];
+	get isProgram(): boolean;
+}
+/** Thrown when a program cannot be parsed or its macros cannot be expanded. */
+export declare class MonkeySyntaxError extends Error {
+	/** Always `"MonkeySyntaxError"`. */
+	readonly name = "MonkeySyntaxError";
+	/** Always `"monkey-syntax"`. */
+	readonly code = "monkey-syntax";
+	/** Every diagnostic, in source order. */
+	readonly diagnostics: readonly Diagnostic[];
+	/** The source that the spans are in. */
+	readonly source: SourceText;
+	/** Creates the error from at least one diagnostic. */
+	constructor(diagnostics: readonly Diagnostic[], source: SourceText);
+	/** Renders all diagnostics with their source lines. */
+	render(options?: {
+		color?: boolean;
+	}): string;
+}
+/** The kind of a {@linkcode MonkeyError}. */
+export type MonkeyErrorCode = 
+/** The program did something wrong; `try` in the language can catch it. */
+"runtime"
+/** More calls are open than `maxDepth`. */
+ | "stack-overflow"
+/** More steps than `maxSteps`. */
+ | "step-limit"
+/** More live cells than `maxCells`. */
+ | "memory-limit"
+/** Ran longer than `timeoutMs`. */
+ | "time-limit"
+/** The `signal` was aborted. */
+ | "aborted"
+/** Something the embedder did not allow. */
+ | "denied";
+/** One line of a stack trace. */
+export interface MonkeyStackFrame {
+	/** Name of the function, `<main>` at the top level, `<anonymous>` without a name. */
+	readonly functionName: string;
+	/** Name of the source. */
+	readonly source: string;
+	/** 1-based. */
+	readonly line: number;
+	/** 1-based, in code points. */
+	readonly column: number;
+}
+/** An error of a running Monkey program. If a function of the host threw, that exception is the `cause`. */
+export declare class MonkeyError extends Error {
+	/** Always `"MonkeyError"`. */
+	readonly name = "MonkeyError";
+	/** The kind of error. */
+	readonly code: MonkeyErrorCode;
+	/** The stack trace, innermost first; at most 100 lines. */
+	trace: readonly MonkeyStackFrame[];
+	/** The value given to `error(…)`, where the program raised it with more than a message. */
+	readonly payload: unknown;
+	/** Makes an error; the engine fills in the trace. */
+	constructor(message: string, code?: MonkeyErrorCode, payload?: unknown, options?: ErrorOptions);
+	/** The message and the trace, as a terminal shows them. */
+	render(): string;
+}
+/**
+ * Formats a program as `formatProgram()` does and keeps its comments: one behind a statement stays there, one on lines of
+ * its own stays before what follows it, and one in the middle of a statement goes before that.
+ *
+ * @throws {MonkeySyntaxError} If it cannot be parsed.
+ *
+ * @example
+ * ```ts
+ * import { formatMonkey } from "@groundwork/std/parser/monkey";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(formatMonkey("// one\nlet a=1 // two\n"), "// one\nlet a = 1; // two\n");
+ * ```
+ */
+export declare function formatMonkey(source: string | SourceText, width?: number): string;
 /**
  * A value on the host's side: integers are numbers or, beyond 2^53, bigints; a number that is not a safe integer is a float.
  * Arrays are copied, hashes are Maps (plain objects are taken for hashes with string keys). Functions of the program are
@@ -1268,7 +2544,49 @@ export type HostValue = number | bigint | string | boolean | null | readonly Hos
 } | ((...args: HostValue[]) => HostValue);
 /** A value that the host may pass in: a {@linkcode HostValue}, or an object whose members are such values (an interface has no index signature). */
 export type HostInput = HostValue | object;
-import { type MonkeyNode } from "./_shared_2.d.ts";
+/** Kinds of Monkey's tokens: keywords and symbols are called what they look like. */
+export type MonkeyToken = "fn" | "let" | "true" | "false" | "null" | "if" | "else" | "return" | "while" | "for" | "in" | "break" | "continue" | "macro" | "import" | "=" | "+" | "-" | "!" | "*" | "/" | "%" | "==" | "!=" | "<" | ">" | "<=" | ">=" | "&&" | "||" | "+=" | "-=" | "*=" | "/=" | "%=" | "," | ";" | ":" | "." | "(" | ")" | "[" | "]" | "space" | "comment" | "{" | "}" | "${" | "name" | "integer" | "float" | "string" | "string-open" | "string-text" | "string-close";
+/**
+ * The lexer of Monkey. A string without interpolation is one `string` token; one with it is `string-open`, then
+ * `string-text` and `${` … `}` in turn, then `string-close`. A `/*` that is never closed is two operators, as in the books.
+ */
+export declare const monkeyLexer: Lexer<MonkeyToken>;
+/** A token with its text; what {@linkcode tokenizeMonkey} returns. */
+export interface MonkeyTokenText {
+	/** Its kind, or `error`, or `end`. */
+	readonly kind: MonkeyToken | "error" | "end";
+	/** Its characters. */
+	readonly text: string;
+	/** Offset of the first character. */
+	readonly start: number;
+}
+/** Splits a program into tokens; for highlighting and for reading along. Comments and white space are left out. */
+export declare function tokenizeMonkey(source: string): MonkeyTokenText[];
+/** Result of {@linkcode parseMonkey}. */
+export interface ParsedMonkey {
+	/** The tree of what could be parsed. */
+	readonly program: ProgramNode;
+	/** The errors; empty for a valid program. */
+	readonly diagnostics: readonly Diagnostic[];
+	/** The source that the offsets are in. */
+	readonly source: SourceText;
+	/** Whether more text could still complete the program (an open bracket, a missing operand at the end). */
+	readonly incomplete: boolean;
+}
+/**
+ * Parses a Monkey program. Errors are returned and not thrown; after each one parsing goes on with the next statement.
+ *
+ * @example
+ * ```ts
+ * import { parseMonkey, printNode } from "@groundwork/std/parser/monkey";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const { program, diagnostics } = parseMonkey("let x = 1 + 2 * 3; x");
+ * assertEquals(diagnostics, []);
+ * assertEquals(printNode(program), "let x = (1 + (2 * 3));x");
+ * ```
+ */
+export declare function parseMonkey(text: string | SourceText): ParsedMonkey;
 /**
  * Prints a tree on one line with every grouping in parentheses, as the books do: `-a * b` is `((-a) * b)`.
  */
@@ -1298,7 +2616,70 @@ export declare function quoteString(text: string): string;
  * ```
  */
 export declare function formatProgram(program: MonkeyNode, width?: number): string;
-import type { TokenStream } from "./_shared_16.d.ts";
+import { MonkeyOptions } from "./_shared_2.d.ts";
+import { MonkeyRunOptions } from "./_shared_2.d.ts";
+/** The result of {@linkcode MonkeyRepl.feed} for a line. */
+export interface ReplAnswer {
+	/** Text to show; empty for nothing. */
+	readonly text: string;
+	/** Whether the input goes on: show a continuation prompt. */
+	readonly incomplete: boolean;
+	/** Whether the user wants to leave. */
+	readonly quit: boolean;
+}
+/**
+ * The read-eval-print loop without its terminal: lines in, text out.
+ *
+ * @example
+ * ```ts
+ * import { MonkeyRepl } from "@groundwork/std/parser/monkey";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const repl = new MonkeyRepl();
+ * assertEquals(repl.feed("let add = fn(a, b) {").incomplete, true);
+ * assertEquals(repl.feed("a + b };").text, "");
+ * assertEquals(repl.feed("add(1, 2)").text, "3");
+ * assertEquals(repl.feed(":ast 1 + 2 * 3").text, "(1 + (2 * 3))");
+ * ```
+ */
+export declare class MonkeyRepl {
+	#private;
+	/** Makes a session; `color` paints the answers for a terminal. `output` of the options is replaced by the answer. */
+	constructor(options?: MonkeyOptions & {
+		color?: boolean;
+		now?: () => number;
+	});
+	/** Inputs so far, oldest first; at most 1,000. */
+	get history(): readonly string[];
+	/** The number of inputs that ended in an error. */
+	get failures(): number;
+	/** Takes one line of input. Errors of programs are part of the answer; what earlier lines have defined stays. */
+	feed(line: string, options?: MonkeyRunOptions): ReplAnswer;
+	/** Gives up unfinished input. */
+	cancel(): void;
+}
+/** Highlights a program for a terminal: keywords, literals and invalid characters. Only ANSI codes are added. */
+export declare function highlightMonkey(source: string): string;
+/**
+ * Finds type errors without running a program, by inference (after R. Milner, "A theory of type polymorphism in programming",
+ * 1978): operands that cannot go together, calls of something that is not a function or with the wrong number or kind of arguments,
+ * names that do not exist. What Monkey leaves open stays open: arrays of several kinds, values that may be null and
+ * branches of different types are treated as any type, so a good program is seldom refused. `names` are those that the host
+ * adds: its functions, and what it has set. For a text that does not parse, it returns the syntax
+ * errors.
+ *
+ * @example
+ * ```ts
+ * import { checkTypes, parseMonkey } from "@groundwork/std/parser/monkey";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const { program } = parseMonkey('let twice = fn(n) { n * 2 }; twice(3); twice("3")');
+ * assertEquals(checkTypes(program).map((d) => d.message), [
+ *   "expected a number, got a string",
+ * ]);
+ * ```
+ */
+export declare function checkTypes(program: ProgramNode | string, names?: Iterable<string>): Diagnostic[];
 /**
  * An operator before its operand.
  *
@@ -1461,6 +2842,148 @@ export declare class PrattParser<K extends string, N> {
 	 */
 	parse(stream: TokenStream<K>, minimum?: number, first?: N): N | undefined;
 }
+/**
+ * A document for {@linkcode printDocument}: text, a line break that may become a space, or documents combined. Made by
+ * {@linkcode line}, {@linkcode group}, {@linkcode indent} and {@linkcode join}; a plain string is text, an array is a
+ * sequence.
+ *
+ * @category Formatting
+ */
+export type Document = string | readonly Document[] | DocumentNode;
+/**
+ * A combined document; opaque.
+ *
+ * @category Formatting
+ */
+export interface DocumentNode {
+	/** @ignore */
+	readonly type: "line" | "group" | "indent" | "choice" | "suffix" | "suffixBreak" | "freshLine";
+	/** @ignore */
+	readonly flat?: string;
+	/** @ignore */
+	readonly hard?: boolean;
+	/** @ignore */
+	readonly body?: Document;
+	/** @ignore */
+	readonly otherwise?: Document;
+}
+/**
+ * A line break, or one space where the group around it fits on a line.
+ *
+ * @category Formatting
+ */
+export declare const line: DocumentNode;
+/**
+ * A line break, or nothing where the group around it fits on a line.
+ *
+ * @category Formatting
+ */
+export declare const softLine: DocumentNode;
+/**
+ * An unconditional line break; the groups around it break too.
+ *
+ * @category Formatting
+ */
+export declare const hardLine: DocumentNode;
+/**
+ * A line break, unless the current line is still empty; the groups around it break. Put it before a
+ * comment that has a line of its own.
+ *
+ * @category Formatting
+ */
+export declare const freshLine: DocumentNode;
+/**
+ * Prints on one line if that fits, else breaks every line of its own (not those of inner groups).
+ *
+ * @see {@linkcode printDocument} for an example.
+ *
+ * @category Formatting
+ */
+export declare function group(...body: Document[]): DocumentNode;
+/**
+ * Moves the lines inside one level to the right.
+ *
+ * @see {@linkcode printDocument} for an example.
+ *
+ * @category Formatting
+ */
+export declare function indent(...body: Document[]): DocumentNode;
+/**
+ * One document where the group around it is broken, another where it is flat (a trailing comma,
+ * say).
+ *
+ * @example
+ * ```ts
+ * import { group, ifBroken, indent, printDocument, softLine } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const list = group("[", indent(softLine, "first", ifBroken(",")), softLine, "]");
+ * assertEquals(printDocument(list), "[first]");
+ * assertEquals(printDocument(list, { width: 4 }), "[\n  first,\n]");
+ * ```
+ *
+ * @category Formatting
+ */
+export declare function ifBroken(broken: Document, flat?: Document): DocumentNode;
+/**
+ * Text for the end of the current line, such as a comment. What follows on that line goes before it, and
+ * the groups around it break. A second suffix of a line gets a line of its own.
+ *
+ * @example
+ * ```ts
+ * import { hardLine, lineSuffix, printDocument } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(printDocument(["a", lineSuffix(" // first"), ",", hardLine, "b"]), "a, // first\nb");
+ * ```
+ *
+ * @category Formatting
+ */
+export declare function lineSuffix(text: string): DocumentNode;
+/**
+ * A line break if a {@linkcode lineSuffix} is waiting, and otherwise nothing. Put it before a token or
+ * a comment that must stay behind the suffix.
+ *
+ * @category Formatting
+ */
+export declare const suffixBreak: DocumentNode;
+/**
+ * Puts a separator between documents.
+ *
+ * @see {@linkcode printDocument} for an example.
+ *
+ * @category Formatting
+ */
+export declare function join(separator: Document, items: readonly Document[]): Document;
+/**
+ * Options of {@linkcode printDocument}.
+ *
+ * @category Formatting
+ */
+export interface PrintOptions {
+	/** Columns to fit into. Default 80. */
+	width?: number;
+	/** Text of one level. Default two spaces. */
+	indentation?: string;
+}
+/**
+ * Lays a document out (P. Wadler, "A prettier printer", 2003; strict and on a stack of its own, so nesting is limited by
+ * memory only). It measures each part once and then prints, in linear time.
+ *
+ * @example
+ * ```ts
+ * import { group, indent, join, line, printDocument, softLine } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const list = (items: string[]) =>
+ *   group("[", indent(softLine, join([",", line], items)), softLine, "]");
+ * assertEquals(printDocument(list(["one", "two"])), "[one, two]");
+ * assertEquals(printDocument(list(["one", "two"]), { width: 8 }), "[\n  one,\n  two\n]");
+ * ```
+ *
+ * @category Formatting
+ */
+export declare function printDocument(document: Document, options?: PrintOptions): string;
 /** Options of an {@linkcode Nfa}. */
 export interface NfaOptions {
 	/** The most states that the automaton may have. */
@@ -1846,6 +3369,422 @@ export declare class SourceText {
 	lineStart(line: number): number;
 	/** The text of a line (1-based) without its line break; empty for a line that does not exist. */
 	lineText(line: number): string;
+}
+/**
+ * Options of a {@linkcode TokenStream}.
+ *
+ * @category Lexers and parsers
+ */
+export interface TokenStreamOptions<K extends string> {
+	/** Diagnostics beyond this many are counted and not kept. Default 100. */
+	maxDiagnostics?: number;
+	/** Brackets that belong together: recovery skips them as a whole. @default {none} */
+	pairs?: readonly (readonly [open: K, close: K])[];
+	/** The name of a kind in messages. Default: its name in quotes. */
+	describe?: (kind: string, text: string) => string;
+	/** The skipped kinds to keep as comments; see {@linkcode TokenStream.commentsBefore}. @default {none} */
+	comments?: readonly K[];
+}
+/**
+ * The details that {@linkcode TokenStream.error} takes besides the message.
+ *
+ * @category Lexers and parsers
+ */
+export interface ErrorDetails {
+	/** Stable identifier. Default `"syntax"`. */
+	code?: string;
+	/** The range of the error. Default: the current token. */
+	span?: Span;
+	/** Text beside the carets. */
+	label?: string;
+	/** Other ranges that relate to the error. */
+	related?: readonly {
+		span: Span;
+		message: string;
+	}[];
+	/** Advice on how to fix it. */
+	help?: string;
+}
+/**
+ * A place in a {@linkcode TokenStream}, with all that had been reported there.
+ *
+ * @category Lexers and parsers
+ */
+export interface TokenMark {
+	/** The index of the token that was current. */
+	readonly index: number;
+}
+/**
+ * A cursor over the tokens of a text with the helpers of a recursive-descent parser: look, accept, expect, and recover.
+ *
+ * Recovery is panic mode: after {@linkcode TokenStream.error} nothing is reported until
+ * {@linkcode TokenStream.synchronize} has found a place where the grammar can go on, so one mistake
+ * is one diagnostic. `synchronize` never stops twice at the same token before the end, so recovery
+ * cannot loop forever.
+ *
+ * Characters that no rule matched are reported once, when the stream is made, and are not in the stream; a parse error
+ * right after them is treated as their consequence and not reported. The same holds for a lexer's mode that the text does not close.
+ *
+ * @example
+ * ```ts
+ * import { Lexer, TokenStream } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const lexer = new Lexer([
+ *   { name: "space", pattern: "\\s+", skip: true },
+ *   { name: "word", pattern: "[a-z]+" },
+ *   { name: "=", literal: "=" },
+ *   { name: ";", literal: ";" },
+ * ]);
+ * const stream = new TokenStream(lexer, "a = b; c d; e = ; f = g;");
+ * const done: string[] = [];
+ * while (!stream.atEnd) {
+ *   const name = stream.text();
+ *   if (stream.expect("word") && stream.expect("=") && stream.expect("word")) done.push(name);
+ *   if (stream.panicking || !stream.expect(";")) stream.synchronize([], [";"]);
+ * }
+ * assertEquals(done, ["a", "f"]);
+ * assertEquals(stream.diagnostics.map((d) => d.message), [
+ *   "expected '=', found 'd'",
+ *   "expected 'word', found ';'",
+ * ]);
+ * ```
+ *
+ * @category Start here
+ */
+export declare class TokenStream<K extends string = string> {
+	#private;
+	/** The text that is parsed. */
+	readonly source: SourceText;
+	/** The lexer that the kinds belong to. */
+	readonly lexer: Lexer<K>;
+	/** The diagnostics so far, in the order they were reported. */
+	readonly diagnostics: Diagnostic[];
+	/** True between an error and the next {@linkcode TokenStream.synchronize}. */
+	panicking: boolean;
+	/** The number of diagnostics beyond `maxDiagnostics`. */
+	suppressed: number;
+	/** Lexes `source` and starts at its first token. */
+	constructor(lexer: Lexer<K>, source: SourceText | string, options?: TokenStreamOptions<K>);
+	/**
+	 * The kinds that the parser asked for at the end of the text. After parsing the text before an editor's cursor, these are
+	 * the tokens that may come next.
+	 */
+	get completions(): Set<K>;
+	/**
+	 * Adds a kind to the completions, or those that a function lists once they are read.
+	 *
+	 * @internal
+	 */
+	"~offer"(offer: K | (() => K[])): void;
+	/** Index of the current token. */
+	get index(): number;
+	/** Kind of the current token. */
+	get kind(): number;
+	/** Number of tokens, the end token included. */
+	get length(): number;
+	/** Whether all tokens are consumed. */
+	get atEnd(): boolean;
+	/** Start offset of the current token. */
+	get start(): number;
+	/** End offset of the token before the current one; 0 at the beginning. */
+	get previousEnd(): number;
+	/**
+	 * Kind of the token `offset` places ahead; the end token past the end.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "name", pattern: /[a-z]+/ }, { name: "=", literal: "=" }]);
+	 * assertEquals(lexer.nameOf(new TokenStream(lexer, "a=b").peek()), "=");
+	 * ```
+	 */
+	peek(offset?: number): number;
+	/**
+	 * Whether the current token is of this kind.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42;");
+	 * assertEquals([stream.at("number"), stream.at(";")], [true, false]);
+	 * ```
+	 */
+	at(name: K): boolean;
+	/**
+	 * The characters of a token. Default: the current one.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42;");
+	 * assertEquals(stream.text(), "42");
+	 * ```
+	 */
+	text(index?: number): string;
+	/** Range of a token. Default: the current one. */
+	span(index?: number): Span;
+	/** Start offset of a token. */
+	startOf(index: number): number;
+	/** End offset of a token. */
+	endOf(index: number): number;
+	/**
+	 * Consumes the current token and returns its index; the end token is never passed.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42;");
+	 * assertEquals(stream.text(stream.advance()), "42");
+	 * assertEquals(stream.text(), ";");
+	 * ```
+	 */
+	advance(): number;
+	/**
+	 * Consumes the current token if it is of this kind.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42");
+	 * assertEquals([stream.accept(";"), stream.accept("number")], [false, true]);
+	 * ```
+	 */
+	accept(name: K): boolean;
+	/**
+	 * Consumes a token of this kind, or reports the token that is there instead and returns false.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42");
+	 * assertEquals(stream.expect(";"), false);
+	 * assertEquals(stream.diagnostics[0]?.message, "expected ';', found '42'");
+	 * ```
+	 */
+	expect(name: K, details?: ErrorDetails): boolean;
+	/**
+	 * Like {@linkcode TokenStream.expect}, but returns the token's text, or `undefined` after an
+	 * error.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42");
+	 * assertEquals([stream.expectText("number"), stream.expectText(";")], ["42", undefined]);
+	 * ```
+	 */
+	expectText(name: K, details?: ErrorDetails): string | undefined;
+	/**
+	 * Reports a token that is left over. Returns whether the whole text was read without an error.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const stream = new TokenStream(new Lexer([{ name: "number", pattern: /\d+/ }]), "42");
+	 * stream.expect("number");
+	 * assertEquals(stream.expectEnd(), true);
+	 * ```
+	 */
+	expectEnd(): boolean;
+	/** Reports `expected …, found …` at the current token. */
+	unexpected(expected: string, details?: ErrorDetails): void;
+	/**
+	 * Reports an error and starts panicking; silent while panicking already, and if it repeats the
+	 * last diagnostic at the token where recovery has stopped.
+	 */
+	error(message: string, details?: ErrorDetails): void;
+	/** Adds a diagnostic without panicking. */
+	report(diagnostic: Diagnostic): void;
+	/**
+	 * Skips to a place where parsing can go on and stops panicking: before a token of `before`, after
+	 * one of `after`, or before a closing bracket that was opened outside. Bracketed groups are
+	 * skipped whole, but a bracket without a partner is skipped like any other token, so it hides
+	 * nothing. To also skip past the brackets that the failed construct left open, pass the
+	 * index of its first token as `from`. Consumes at least one token if it is called twice in the
+	 * same place, unless the text is at its end. Otherwise it skips nothing if the parser has read on
+	 * from the error and has just consumed a token of `after`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "1;2");
+	 * if (!stream.expect(";")) stream.synchronize([], [";"]);
+	 * assertEquals(stream.text(), "2");
+	 * ```
+	 */
+	synchronize(before: readonly K[], after?: readonly K[], from?: number): void;
+	/**
+	 * Runs a rule, such as that of a statement. If the rule fails, this calls
+	 * {@linkcode TokenStream.synchronize} and skips past the brackets that the rule left open, so
+	 * that the mistake is reported once.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, ";2");
+	 * stream.recovering(() => stream.expect("number"), [], [";"]);
+	 * assertEquals([stream.diagnostics.length, stream.text()], [1, "2"]);
+	 * ```
+	 */
+	recovering<T>(rule: () => T, before: readonly K[], after?: readonly K[]): T;
+	/**
+	 * Parses `item (separator item)*` up to a closing token, which it consumes. A separator before the closing token is
+	 * accepted where `trailing` is set. Stops at the first item that reports an error. Returns whether the list was whole.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer(["a", ",", ";"].map((name) => ({ name, literal: name })));
+	 * const stream = new TokenStream(lexer, "a,a;");
+	 * assertEquals(stream.separated(",", ";", () => stream.expect("a")), true);
+	 * ```
+	 */
+	separated(separator: K, close: K, item: () => void, options?: {
+		/** Allows a separator after the last item. @default {false} */
+		trailing?: boolean;
+	}): boolean;
+	/**
+	 * Tries a rule, and backtracks if it fails: if it returns `false` or `undefined`, or reports an
+	 * error, even one that it has recovered from. The position, the diagnostics and the panic mode are
+	 * then exactly as they were, and the result is `undefined`. Attempts may nest.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42");
+	 * const result = stream.backtracking(() => stream.expect("number") && stream.expect(";"));
+	 * assertEquals([result, stream.text(), stream.diagnostics], [undefined, "42", []]);
+	 * ```
+	 */
+	backtracking<T>(rule: () => T | false | undefined): T | undefined;
+	/**
+	 * Notes the current place, for {@linkcode TokenStream.rewind}.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const stream = new TokenStream(new Lexer([{ name: "digit", pattern: /\d/ }]), "42");
+	 * stream.advance();
+	 * assertEquals(stream.mark().index, 1);
+	 * ```
+	 */
+	mark(): TokenMark;
+	/**
+	 * Goes back to a mark. The position, the diagnostics and the panic mode are then exactly as they were.
+	 *
+	 * @throws {TypeError} If it is not a mark of this stream.
+	 * @throws {RangeError} If the stream has gone back to before the mark.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+	 * const stream = new TokenStream(lexer, "42");
+	 * const start = stream.mark();
+	 * if (!(stream.expect("number") && stream.expect(";"))) stream.rewind(start);
+	 * assertEquals([stream.text(), stream.diagnostics], ["42", []]);
+	 * ```
+	 */
+	rewind(mark: TokenMark): void;
+	/**
+	 * Returns the comments that lead up to a token, by default the current one. With those of
+	 * {@linkcode TokenStream.commentsAfter}, each comment belongs to exactly one token. The last ones of a
+	 * text lead up to the end token.
+	 *
+	 * @throws {TypeError} Without the option `comments`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([
+	 *   { name: "comment", pattern: /#.*\n?/, skip: true },
+	 *   { name: "number", pattern: /\d+/ },
+	 * ]);
+	 * const stream = new TokenStream(lexer, "# The answer\n42", { comments: ["comment"] });
+	 * assertEquals(stream.commentsBefore()[0]?.text, "# The answer\n");
+	 * ```
+	 */
+	commentsBefore(index?: number): SourceComment[];
+	/**
+	 * Returns the comments that follow a token and end its line, by default for the last consumed one.
+	 *
+	 * @throws {TypeError} Without the option `comments`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([
+	 *   { name: "comment", pattern: /#.+/, skip: true },
+	 *   { name: "number", pattern: /\d+/ },
+	 * ]);
+	 * const stream = new TokenStream(lexer, "42# The answer", { comments: ["comment"] });
+	 * stream.advance();
+	 * assertEquals(stream.commentsAfter()[0]?.text, "# The answer");
+	 * ```
+	 */
+	commentsAfter(index?: number): SourceComment[];
+	/**
+	 * Whether an empty line separates a token, by default the current one, from the previous token. The
+	 * comments of both count as parts of them.
+	 *
+	 * @throws {TypeError} Without the option `comments`.
+	 *
+	 * @example
+	 * ```ts
+	 * import { Lexer, TokenStream } from "@groundwork/std/parser";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const lexer = new Lexer([
+	 *   { name: "space", pattern: /\s+/, skip: true },
+	 *   { name: "number", pattern: /\d+/ },
+	 * ]);
+	 * const stream = new TokenStream(lexer, "1\n2\n\n3", { comments: [] });
+	 * assertEquals([stream.hasEmptyLineBefore(1), stream.hasEmptyLineBefore(2)], [false, true]);
+	 * ```
+	 */
+	hasEmptyLineBefore(index?: number): boolean;
 }
 /**
  * The next action of a {@linkcode walk} after entering a node.

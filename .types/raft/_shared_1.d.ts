@@ -37,6 +37,174 @@ export declare function encodeConfChangeV1(change: ConfChangeSingle, context?: U
  */
 export declare function decodeConfChange(entry: Pick<Entry, "type" | "data">): ConfChange;
 /**
+ * A member as it sees itself.
+ *
+ * @category Protocol core
+ */
+export interface CoreStatus extends SoftState, HardState {
+	/** Its id. */
+	id: MemberId;
+	/** The last entry that is applied. */
+	applied: number;
+	/** The last entry of its log. */
+	lastIndex: number;
+	/** The member to which this leader is transferring leadership. */
+	transferee: MemberId;
+	/** The members. */
+	confState: ConfState;
+	/**
+	 * How far each member is; empty unless this one leads. `state` is `StateReplicate` while entries
+	 * flow, `StateSnapshot` while a snapshot is under way, and otherwise `StateProbe`.
+	 */
+	progress: ReadonlyMap<MemberId, {
+		readonly match: number;
+		readonly next: number;
+		readonly state: string;
+		toString(): string;
+	}>;
+}
+/**
+ * The consensus protocol of one member, as a deterministic state machine: messages, ticks and
+ * proposals go in, {@linkcode Ready} says what to store, send and apply. It has no clock, no
+ * randomness and no I/O of its own, so a run can be replayed.
+ *
+ * The caller repeats `ready()`, the work in it, `advance()`. With `asyncStorageWrites` the work of
+ * the disk and of the state machine comes as messages to two local addresses instead; each carries
+ * the responses to deliver once it is done, and there is no `advance()`. Each address must do its
+ * work in order.
+ *
+ * It is written from Diego Ongaro's dissertation, "Consensus: Bridging Theory and Practice"
+ * (Stanford, 2014), and its messages have etcd's names and encoding. It differs from the
+ * dissertation in three ways:
+ *
+ * - A membership change takes effect when it is applied, not when it is appended. A member
+ *   campaigns only after it has applied every change in its log but the last, even if a crash has
+ *   lost its commit index.
+ * - A heartbeat is a separate message, so that its answer does not wait for the disk.
+ * - When a follower rejects entries, it sends a hint that helps the leader find where the logs
+ *   agree.
+ *
+ * @example A group of one member
+ * ```ts
+ * import { MemoryStorage, RaftCore } from "@groundwork/std/raft/core";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const storage = new MemoryStorage();
+ * const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
+ * storage.applySnapshot({ index: 1, term: 1, confState, data: new Uint8Array() });
+ * const core = new RaftCore({ id: 1n, storage, random: () => 0 });
+ * core.campaign();
+ * const applied: string[] = [];
+ * const work = () => {
+ *   while (core.hasReady) {
+ *     const { hardState, entries, committedEntries } = core.ready();
+ *     if (hardState !== undefined) storage.setHardState(hardState);
+ *     storage.append(entries);
+ *     for (const { data } of committedEntries) applied.push(new TextDecoder().decode(data));
+ *     core.advance();
+ *   }
+ * };
+ * work();
+ * core.propose(new TextEncoder().encode("hello"));
+ * work();
+ * assertEquals(applied, ["", "hello"]); // a term begins with an empty entry
+ * ```
+ *
+ * @category Protocol core
+ */
+export declare class RaftCore {
+	#private;
+	/** Starts as a follower, from what the storage has. */
+	constructor(options: CoreOptions);
+	/** The member's id. */
+	get id(): MemberId;
+	/** The leader, or {@linkcode NO_MEMBER}. */
+	get lead(): MemberId;
+	/** The role. */
+	get state(): SoftState["state"];
+	/** The current term. */
+	get term(): number;
+	/** The highest entry known to be committed. */
+	get committed(): number;
+	/** The last entry of the log, whether it is on disk or not. */
+	get lastIndex(): number;
+	/**
+	 * On the leader, the last entry that may hold a change of membership. No other change is taken
+	 * until it is applied. Zero on other members.
+	 */
+	get pendingConfIndex(): number;
+	/**
+	 * The ticks without a message from the leader after which it campaigns. It is drawn at each
+	 * change of role; a shorter one favours the member, such as one in the region where the leader
+	 * should be.
+	 */
+	get electionTimeout(): number;
+	set electionTimeout(ticks: number);
+	/** The term of an entry; undefined where it is compacted or not there yet. */
+	termOf(index: number): number | undefined;
+	/** Advances time by one tick. */
+	tick(): void;
+	/**
+	 * Starts an election, unless the member leads, has no vote, or has a change of members to apply.
+	 */
+	campaign(): void;
+	/**
+	 * Proposes data for the log. On a leader the entry has the index `lastIndex` afterwards.
+	 * Throws a `RaftError` with the code `proposal_dropped` where it is certain not to be appended.
+	 */
+	propose(data: Uint8Array): void;
+	/**
+	 * Proposes several entries that follow each other in the log. All are dropped, or none. A change
+	 * of membership that the leader cannot take becomes an empty entry; see {@linkcode
+	 * pendingConfIndex}. Unlike `propose()`, it hands the data over to the log without a copy.
+	 */
+	proposeEntries(entries: readonly Pick<Entry, "type" | "data">[]): void;
+	/**
+	 * Puts a committed change of membership into force. The caller must do so when it applies one.
+	 * Throws a `RaftError` with the code `invalid_change` if it does not fit the present members.
+	 */
+	applyConfChange(change: ConfChange): ConfState;
+	/**
+	 * Takes a message from another member, or a response of the local storage.
+	 *
+	 * Throws a `RaftError`: `local_message` for one that may not come from outside, `unknown_peer`
+	 * for a response from a node that is not a member, `proposal_dropped` for a forwarded proposal,
+	 * and `invariant` where the message contradicts what is committed; then the member must stop.
+	 */
+	step(message: Message): void;
+	/**
+	 * Asks for a linearizable read. A read state with `context` follows; it can get lost with the
+	 * leader, so ask again after a while.
+	 */
+	readIndex(context: Uint8Array): void;
+	/**
+	 * Hands leadership over; it is up to the members whether that succeeds within an election
+	 * timeout.
+	 */
+	transferLeadership(to: MemberId): void;
+	/**
+	 * Makes a follower forget its leader, so that it grants votes at once. Ignored with `leaseReads`.
+	 */
+	forgetLeader(): void;
+	/** Tells a leader that the last message to a member did not arrive. */
+	reportUnreachable(id: MemberId): void;
+	/**
+	 * Tells a leader whether a snapshot reached the member. Without a report replication stays
+	 * paused.
+	 */
+	reportSnapshot(id: MemberId, succeeded: boolean): void;
+	/** Whether {@linkcode ready} has work to hand out. */
+	get hasReady(): boolean;
+	/**
+	 * Hands out the work that has come up. It must be done, and `advance()` called, before the next.
+	 */
+	ready(): Ready;
+	/** Reports that the work of the last {@linkcode ready} is done. */
+	advance(): void;
+	/** Describes the member at this moment. */
+	status(): CoreStatus;
+}
+/**
  * Turns an entry's data into text.
  *
  * @category Protocol core
@@ -296,7 +464,7 @@ export interface HistoryRecord {
 	readonly previous: number;
 	readonly writes: readonly Write[];
 }
-import type { Clock } from "../_internal/_shared_1.d.ts";
+import { Clock } from "../_internal/_shared_1.d.ts";
 export interface Stamp {
 	readonly timeMs: number;
 	/** How far `timeMs` is ahead of the time of day. It may be negative. */
@@ -316,12 +484,9 @@ export declare class LogClock {
 	/** Returns the stamp of a leader that knows the clocks of a majority, its own first. */
 	stamp(term: number, clocks: readonly number[]): Stamp;
 }
-import { type DatabaseOptions } from "../kv/mod.d.ts";
-import { type Namespace } from "../kv/mod.d.ts";
-import { type NamespaceOptions } from "../kv/mod.d.ts";
-import type { CommandOutcome } from "./_shared_3.d.ts";
-import type { ErrorClass } from "./_shared_3.d.ts";
-import type { StoreTransaction } from "./_shared_3.d.ts";
+import { DatabaseOptions } from "../kv/_shared_1.d.ts";
+import { Namespace } from "../kv/_shared_1.d.ts";
+import { NamespaceOptions } from "../kv/_shared_1.d.ts";
 /** The program's part in applying an entry. */
 export interface Program<Command, Result> {
 	readonly apply: (transaction: StoreTransaction, command: Command) => Result;
@@ -395,7 +560,6 @@ export interface CommandOptions {
  */
 export declare function encodeCommand(command: unknown, options?: CommandOptions): Uint8Array;
 import { Waiters } from "../_internal/_shared_1.d.ts";
-import type { StoreReader } from "./_shared_3.d.ts";
 /** Options of a {@linkcode KvStateMachine}. */
 export interface KvStateMachineOptions<Command, Result> {
 	/**
@@ -509,10 +673,8 @@ export declare class KvStateMachine<Command, Result> implements DurableStateMach
 	/** Closes the database. The member calls it. */
 	close(): Promise<void>;
 }
-import type { Encoded } from "../kv/mod.d.ts";
-import type { Encoding } from "../kv/mod.d.ts";
-import type { StoreEvent } from "./_shared_3.d.ts";
-import type { StoreWatchOptions } from "./_shared_3.d.ts";
+import { Encoded } from "../kv/_shared_1.d.ts";
+import { Encoding } from "../kv/_shared_1.d.ts";
 /** Options of {@linkcode ReplicatedStore.start}: those of a `RaftNode`, with `apply` for its state machine. */
 export interface ReplicatedStoreOptions<Command, Result> extends Omit<RaftNodeOptions<CommandOutcome<Result>>, "stateMachine" | "dataDir">, KvStateMachineOptions<Command, Result> {
 	/**
@@ -677,6 +839,169 @@ export declare class ReplicatedStore<Command, Result> implements AsyncDisposable
 	close(): Promise<void>;
 	/** The same as {@linkcode close}. */
 	[Symbol.asyncDispose](): Promise<void>;
+}
+import { DatabaseIterator } from "../kv/_shared_1.d.ts";
+import { NamespaceRange } from "../kv/_shared_1.d.ts";
+/** The outcome of a command: its result, or what it threw. */
+export type CommandOutcome<Result> = {
+	readonly ok: true;
+	readonly result: Result;
+} | {
+	readonly ok: false;
+	readonly error: unknown;
+};
+/** A class of errors. */
+export type ErrorClass = abstract new (...args: never[]) => Error;
+/** A write to one key. */
+export type StoreChange<K, V> = {
+	readonly type: "put";
+	readonly key: K;
+	readonly value: V;
+} | {
+	readonly type: "delete";
+	readonly key: K;
+};
+/** The writes of one command to a range that is watched. */
+export interface StoreEvent<K, V> {
+	/** The epoch and the index, from which a watch can resume on any member. */
+	readonly id: string;
+	/** The index of the command. */
+	readonly index: number;
+	/** The writes, in order. It is empty in an event that only tells a quiet watcher its position. */
+	readonly changes: readonly StoreChange<K, V>[];
+}
+/** Options of {@linkcode ReplicatedStore.watch}: a namespace's encodings, a range and a start. */
+export interface StoreWatchOptions<KE, VE> extends NamespaceOptions<KE, VE>, NamespaceRange<Encoded<KE>> {
+	/** The `id` of the last event seen, or the `index` of a read. @default {the present} */
+	readonly after?: string | number | undefined;
+	/** Ends the watch, which throws the signal's reason. @default {in an RPC method, its `shutdownSignal()`} */
+	readonly signal?: AbortSignal | undefined;
+}
+/** An iterator of `kv`, whose `next()` is synchronous. */
+export interface StoreIterator<Item, K> extends IterableIterator<Item>, Disposable, Pick<DatabaseIterator<Item, K>, "nextSync" | "nextMany" | "toArray" | "map" | "filter" | "seek" | "close"> {
+}
+/** The end of an entry's life, by the log's time. Give one of the two. */
+export interface Expiry {
+	/** The TTL in milliseconds. @default {no expiry} */
+	readonly ttlMs?: number | undefined;
+	/** The time at which the entry expires, as a `Date` or epoch milliseconds. @default {no expiry} */
+	readonly expires?: number | Date | undefined;
+}
+/** Options of {@linkcode NamespaceReader.iterator}. */
+export interface ScanOptions<K> extends NamespaceRange<K> {
+	/** Begins with the last key. @default {false} */
+	readonly reverse?: boolean | undefined;
+	/** The most entries. @default {no limit} */
+	readonly limit?: number | undefined;
+}
+/** The reads of a namespace. All are synchronous. */
+export interface NamespaceReader<K, V> {
+	/**
+	 * Returns a key's value, or `undefined` if it has none.
+	 *
+	 * @example
+	 * ```ts
+	 * import type { NamespaceReader } from "@groundwork/std/raft/kv";
+	 *
+	 * const stockOf = (stock: NamespaceReader<string, number>, sku: string) => stock.get(sku) ?? 0;
+	 * ```
+	 */
+	get(key: K): V | undefined;
+	/**
+	 * Tells whether a key has a value.
+	 *
+	 * @example
+	 * ```ts
+	 * import type { NamespaceReader } from "@groundwork/std/raft/kv";
+	 *
+	 * const isTaken = (users: NamespaceReader<string, number>, name: string) => users.has(name);
+	 * ```
+	 */
+	has(key: K): boolean;
+	/**
+	 * Iterates over the `[key, value]` entries, in the order of their keys.
+	 *
+	 * @example
+	 * ```ts
+	 * import type { NamespaceReader } from "@groundwork/std/raft/kv";
+	 *
+	 * const firstTen = (users: NamespaceReader<string, number>) => [...users.iterator({ limit: 10 })];
+	 * ```
+	 */
+	iterator(options?: ScanOptions<K>): StoreIterator<[K, V], K>;
+	/** Iterates over the keys in order. */
+	keys(options?: ScanOptions<K>): StoreIterator<K, K>;
+	/** Iterates over the values, in the order of their keys. */
+	values(options?: ScanOptions<K>): StoreIterator<V, K>;
+	/** Returns the values of several keys, in their order. */
+	getMany(keys: readonly K[]): (V | undefined)[];
+	/** Returns the time at which a key expires, in epoch milliseconds: `Infinity` for never, and `undefined` for a missing key. */
+	expires(key: K): number | undefined;
+}
+/** The reads and writes of a namespace. All are synchronous, and reads see earlier writes. */
+export interface NamespaceWriter<K, V> extends NamespaceReader<K, V> {
+	/**
+	 * Sets a key.
+	 *
+	 * @example
+	 * ```ts
+	 * import type { NamespaceWriter } from "@groundwork/std/raft/kv";
+	 *
+	 * const hold = (seats: NamespaceWriter<number, string>, seat: number, name: string) =>
+	 *   seats.put(seat, name, { ttlMs: 60_000 });
+	 * ```
+	 */
+	put(key: K, value: V, expiry?: Expiry): void;
+	/** Adds to a stored number or bigint, and returns the sum. A missing key counts as 0. The key keeps its expiry. */
+	sum(key: K, amount: V & (number | bigint)): V;
+	/** Stores the smaller of `value` and the stored number, and returns it. The key keeps its expiry. */
+	min(key: K, value: V & (number | bigint)): V;
+	/** Stores the greater of `value` and the stored number, and returns it. The key keeps its expiry. */
+	max(key: K, value: V & (number | bigint)): V;
+	/** Removes a key, if it is there. */
+	delete(key: K): void;
+	/** Removes the keys of a range, or all keys for `{}`. */
+	deleteRange(range: NamespaceRange<K>): void;
+}
+/** A consistent view of the state. It ends when the function that got it returns. */
+export interface StoreReader {
+	/** The index of the last command, or of the one that is being applied. */
+	readonly index: number;
+	/**
+	 * The time at which the leader took the last command, in epoch milliseconds, by the median of the
+	 * voters' clocks. It goes back only if that has gone back by over 10 seconds.
+	 *
+	 * In a read it is 0 before the first command, and moves on without commands only while an entry
+	 * can expire.
+	 */
+	readonly nowMs: number;
+	/**
+	 * Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`.
+	 *
+	 * @example
+	 * ```ts
+	 * import type { StoreReader } from "@groundwork/std/raft/kv";
+	 *
+	 * const flagsOf = (tx: StoreReader) =>
+	 *   tx.namespace("flags", { keyEncoding: "utf8", valueEncoding: "json" });
+	 * ```
+	 */
+	namespace<KE extends Encoding<unknown> = "bytes", VE extends Encoding<unknown> = "bytes">(name: string, options?: NamespaceOptions<KE, VE>): NamespaceReader<Encoded<KE>, Encoded<VE>>;
+}
+/** The transaction of one command. Its writes are stored together, or not at all if the command throws. */
+export interface StoreTransaction extends StoreReader {
+	/**
+	 * Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`.
+	 *
+	 * @example
+	 * ```ts
+	 * import type { StoreTransaction } from "@groundwork/std/raft/kv";
+	 *
+	 * const turnOn = (tx: StoreTransaction, name: string) =>
+	 *   tx.namespace("flags", { keyEncoding: "utf8", valueEncoding: "json" }).put(name, true);
+	 * ```
+	 */
+	namespace<KE extends Encoding<unknown> = "bytes", VE extends Encoding<unknown> = "bytes">(name: string, options?: NamespaceOptions<KE, VE>): NamespaceWriter<Encoded<KE>, Encoded<VE>>;
 }
 /**
  * Options of {@linkcode RaftNode.propose}.
@@ -1110,7 +1435,7 @@ export declare class RaftNode<Result = unknown> implements AsyncDisposable {
 	/** The same as {@linkcode close}. */
 	[Symbol.asyncDispose](): Promise<void>;
 }
-import type { LogEntry } from "../_internal/_shared_1.d.ts";
+import { LogEntry } from "../_internal/_shared_1.d.ts";
 /**
  * A member as it sees itself. `status()` and `onStatus` give every field, even the optional ones.
  *
@@ -1562,7 +1887,7 @@ export interface RestoreBackupOptions {
 export declare function restoreBackup(backup: Uint8Array | {
 	path: string;
 }, options: RestoreBackupOptions): Promise<SnapshotPosition>;
-import { type RpcStream } from "../rpc/_shared_1.d.ts";
+import { RpcStream } from "../rpc/_shared_1.d.ts";
 /**
  * Limits of the connections between members.
  *
@@ -1674,6 +1999,15 @@ export declare class RpcTransport implements Transport {
 	/** Ends all connections. */
 	close(): Promise<void>;
 }
+import { LinearizabilityReport } from "./_shared_2.d.ts";
+import { Operation } from "./_shared_2.d.ts";
+/**
+ * Draws the operations of a failed check as an HTML page: a row for each client, time from left to right. Those of
+ * the longest valid order are numbered, and the first that cannot follow them is marked.
+ *
+ * @param describe The label of an operation. Default: its input and output as JSON.
+ */
+export declare function drawHistory<Input, Output>({ operations, order }: LinearizabilityReport<Input, Output>, describe?: (operation: Operation<Input, Output>) => string): string;
 /** The seeded random numbers from which a simulation's commands are drawn. */
 export interface SimulationRandom {
 	/** Returns a number from 0 up to, but not including, 1. */
@@ -1768,6 +2102,81 @@ export interface MachineSimulationResult<Machine extends StateMachine | DurableS
 	/** How often the faults made a member restore a snapshot. */
 	restores: number;
 }
+/** A command of a simulated client. */
+export interface SimulatedCommand {
+	/** Reads, writes, or writes where the value is `expected`. */
+	kind: "get" | "put" | "cas";
+	/** The key. */
+	key: string;
+	/** The value to write. */
+	value?: string;
+	/** The value that must be there. */
+	expected?: string;
+}
+/** The result of a simulation. */
+export interface SimulationResult {
+	/** The seed. */
+	seed: number;
+	/** The rule that was broken. */
+	violation: string | undefined;
+	/** The same for two runs in which the same happened. */
+	hash: string;
+	/** Virtual time in milliseconds. */
+	timeMs: number;
+	/** What the clients did and saw. */
+	history: readonly Operation<SimulatedCommand, string>[];
+	/** The failed check, where the history is not linearizable; `drawHistory()` takes it. */
+	report: LinearizabilityReport<SimulatedCommand, string> | undefined;
+}
+/** The kinds of faults that a simulation can inject. */
+export declare const FAULT_KINDS: readonly string[];
+/**
+ * Runs a state machine of your own in a simulated cluster, through partitions, delays, crashes and
+ * snapshots. Every result and every state of every member is compared with those of a machine that
+ * applied the same commands without a fault, and your invariant is checked. A
+ * `DurableStateMachine` runs on simulated files, which a crash can leave at any step.
+ *
+ * While your code runs, `Math.random()`, `Date` and `performance.now()` are seeded and differ between
+ * members. The work grows with the number of operations times the size of the state.
+ *
+ * @throws {SimulationError} If a rule is broken. The same seed repeats the failure.
+ *
+ * @example
+ * ```ts
+ * import { simulate } from "@groundwork/std/raft/simulation";
+ * import { assertEquals } from "@std/assert";
+ *
+ * class Highest {
+ *   value = 0;
+ *   apply(entries: readonly { data: Uint8Array }[]) {
+ *     return entries.map(({ data }) => this.value = Math.max(this.value, data[0]!));
+ *   }
+ *   snapshot() {
+ *     return Uint8Array.of(this.value);
+ *   }
+ *   restore(data: Uint8Array) {
+ *     this.value = data[0]!;
+ *   }
+ * }
+ *
+ * const { machine, history } = await simulate({
+ *   seed: 1,
+ *   stateMachine: () => new Highest(),
+ *   command: (random) => Uint8Array.of(random.below(100)),
+ *   invariant: (machine) => machine.value < 100,
+ * });
+ * assertEquals(machine.value, history.at(-1)!.result);
+ * ```
+ */
+export declare function simulate<Machine extends StateMachine | DurableStateMachine>(options: MachineSimulationOptions<Machine>): Promise<MachineSimulationResult<Machine>>;
+/**
+ * Runs a group of three or five members for some seconds of virtual time, on simulated disks and a
+ * simulated network, with the code that runs in a node. Clients read and write while processes die,
+ * disks lose what was not synchronized, messages get lost, members come and go, and some start on an empty
+ * folder or on that of another cluster. Afterwards all
+ * members must have the same state, and the clients' history must be linearizable.
+ */
+export declare function simulate(options: SimulationOptions): SimulationResult;
 /**
  * A rule that was broken in the simulation of a state machine of your own. If your code threw, that
  * error is the `cause`.
@@ -1784,7 +2193,7 @@ export declare class SimulationError extends CodedError {
 	/** Makes an error. */
 	constructor(seed: number, violation: string, options?: ErrorOptions);
 }
-import type { FileSystem } from "../_internal/_shared_2.d.ts";
+import { FileSystem } from "../_internal/_shared_1.d.ts";
 /**
  * Where a snapshot stands in the log.
  *

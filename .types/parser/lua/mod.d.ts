@@ -14,8 +14,16 @@
  *
  * @module
  */
-export * from "../_shared_7.d.ts";
-export * from "../_shared_8.d.ts";
+export { LuaError } from "../_shared_1.d.ts";
+export { LuaLimitError } from "../_shared_1.d.ts";
+export { LuaLimits } from "../_shared_1.d.ts";
+export { LuaOptions } from "../_shared_1.d.ts";
+export { LuaRunOptions } from "../_shared_1.d.ts";
+export { Lua } from "../_shared_1.d.ts";
+export { LuaRun } from "../_shared_1.d.ts";
+export { encodeLua } from "../_shared_1.d.ts";
+export { decodeLua } from "../_shared_1.d.ts";
+export { raiseLuaError } from "../_shared_1.d.ts";
 export type { LuaFunction } from "../_shared_1.d.ts";
 export type { LuaLine } from "../_shared_1.d.ts";
 export { LuaTable } from "../_shared_1.d.ts";

@@ -18,20 +18,27 @@
  *
  * @module
  */
-export * from "../_shared_4.d.ts";
-export * from "../_shared_5.d.ts";
+export { drawHistory } from "../_shared_1.d.ts";
+export { Operation } from "../_shared_2.d.ts";
+export { Model } from "../_shared_2.d.ts";
+export { LinearizabilityReport } from "../_shared_2.d.ts";
+export { checkLinearizability } from "../_shared_2.d.ts";
 export type { AppliedCommand } from "../_shared_1.d.ts";
 export type { MachineSimulationOptions } from "../_shared_1.d.ts";
 export type { MachineSimulationResult } from "../_shared_1.d.ts";
 export type { ResultOf } from "../_shared_1.d.ts";
 export type { SimulationRandom } from "../_shared_1.d.ts";
-export * from "../_shared_6.d.ts";
+export { SimulatedCommand } from "../_shared_1.d.ts";
+export { SimulationResult } from "../_shared_1.d.ts";
+export { FAULT_KINDS } from "../_shared_1.d.ts";
+export { simulate } from "../_shared_1.d.ts";
+export type { SimulationOptions } from "../_shared_1.d.ts";
 export { SimulationError } from "../_shared_1.d.ts";
 export { CodedError } from "../../_internal/_shared_1.d.ts";
-export { type ErrorKind } from "../../_internal/_shared_1.d.ts";
-export type { FileSystem } from "../../_internal/_shared_2.d.ts";
-export type { StorageFile } from "../../_internal/_shared_2.d.ts";
-export type { StorageLock } from "../../_internal/_shared_2.d.ts";
+export type { ErrorKind } from "../../_internal/_shared_1.d.ts";
+export type { FileSystem } from "../../_internal/_shared_1.d.ts";
+export type { StorageFile } from "../../_internal/_shared_1.d.ts";
+export type { StorageLock } from "../../_internal/_shared_1.d.ts";
 export type { DurableStateMachine } from "../_shared_1.d.ts";
 export type { OpenContext } from "../_shared_1.d.ts";
 export type { SnapshotPosition } from "../_shared_1.d.ts";

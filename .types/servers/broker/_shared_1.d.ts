@@ -319,9 +319,7 @@ export declare class AmqpHost {
 	 */
 	redrive(queue: string): Promise<number>;
 }
-import { type ByteStream } from "../../_internal/_shared_1.d.ts";
-import type { KafkaClient } from "./client/mod.d.ts";
-import { type BrokerOptions } from "./_shared_3.d.ts";
+import { ByteStream } from "../../_internal/_shared_1.d.ts";
 /** The counts of a broker, since its start. */
 export interface BrokerStats {
 	/** Those of AMQP. */
@@ -433,6 +431,122 @@ export declare class Broker implements AsyncDisposable {
 	/** Calls {@linkcode Broker.close}. */
 	[Symbol.asyncDispose](): Promise<void>;
 }
+import { ClientTls } from "../../_internal/_shared_1.d.ts";
+/** Options of {@linkcode KafkaClient.connect}. */
+export interface KafkaClientOptions {
+	/** The name by which brokers know the client. Default: `groundwork`. */
+	clientId?: string | undefined;
+	/** How long a response may take, and how long a failing operation is retried. Default: 30 s. */
+	timeoutMs?: number | undefined;
+	/** Turns on TLS, as the scheme `kafkas:` does. */
+	tls?: ClientTls | undefined;
+	/** How the URL's user logs in. Default: `SCRAM-SHA-256`. */
+	mechanism?: SaslMechanism | undefined;
+}
+/** Options of {@linkcode KafkaClient.createTopic}. */
+export interface TopicOptions {
+	/** Default: the broker's choice. */
+	partitions?: number | undefined;
+	/** Kafka's topic configs, such as `{ "retention.ms": 3_600_000 }`. */
+	configs?: Readonly<Record<string, string | number>> | undefined;
+}
+/** Options of {@linkcode KafkaClient.read}. */
+export interface KafkaReadOptions {
+	/** How long to wait at the partition's end. Default: 0. */
+	waitMs?: number | undefined;
+	/** The most to read beyond the first batch. Default: 1 MiB. */
+	maxBytes?: number | undefined;
+	/** Rejects with its reason. */
+	signal?: AbortSignal | undefined;
+}
+/** A topic with its partitions. */
+export interface TopicInfo {
+	/** The topic's name. */
+	name: string;
+	/** Each partition's leader, its first offset, and the offset after its last durable record. */
+	partitions: {
+		partition: number;
+		leader: number;
+		startOffset: number;
+		endOffset: number;
+	}[];
+}
+/** A consumer group with its positions. */
+export interface GroupInfo {
+	/** The group's id. */
+	groupId: string;
+	/** `Stable`, `Empty`, `PreparingRebalance` or `CompletingRebalance`. */
+	state: string;
+	/** Its members. */
+	members: {
+		memberId: string;
+		clientId: string;
+		clientHost: string;
+	}[];
+	/** Its committed offsets, each with the number of offsets that follow it. */
+	offsets: (TopicOffset & {
+		lag: number;
+	})[];
+	/** The sum of those. */
+	lag: number;
+}
+/**
+ * A client of Kafka's protocol: it makes producers and consumers, and manages topics and groups. Its
+ * methods retry while leaders move, and throw `KafkaError`.
+ */
+export declare class KafkaClient implements AsyncDisposable {
+	#private;
+	/** @internal */
+	constructor(cluster: unknown);
+	/**
+	 * Connects to a cluster by one or more of its brokers: `kafka://USER:PASSWORD@HOST:PORT`.
+	 *
+	 * @throws {KafkaError} `network_exception` if none answers, or `sasl_authentication_failed`.
+	 */
+	static connect(url: string | readonly string[], options?: KafkaClientOptions): Promise<KafkaClient>;
+	/** Makes a producer. */
+	producer<Key = string | Uint8Array, Value = string | Uint8Array>(options?: KafkaProducerOptions<Key, Value>): KafkaProducer<Key, Value>;
+	/** Makes a consumer, which joins its group when it is first asked for records. */
+	consumer<Key = Uint8Array, Value = Uint8Array>(options: KafkaConsumerOptions<Key, Value>): KafkaConsumer<Key, Value>;
+	/**
+	 * Reads committed records of one partition, without a group. `nextOffset` is where to go on, and
+	 * can grow without any record.
+	 *
+	 * @throws {KafkaError} `offset_out_of_range` if the partition does not have the offset.
+	 */
+	read(from: TopicOffset, options?: KafkaReadOptions): Promise<{
+		records: KafkaRecord[];
+		nextOffset: number;
+	}>;
+	/** Returns a partition's first offset, its end, or the first offset from a time on, else its end. */
+	offsetOf(place: TopicPartition, when: "earliest" | "latest" | number): Promise<number>;
+	/** Creates a topic, and returns false if it exists already. */
+	createTopic(name: string, options?: TopicOptions): Promise<boolean>;
+	/** Deletes a topic with its records. */
+	deleteTopic(name: string): Promise<void>;
+	/** Raises a topic's number of partitions, which changes the partitions of its keys. */
+	setPartitions(name: string, partitions: number): Promise<void>;
+	/** Returns a topic's configs, with their defaults. */
+	configs(name: string): Promise<Record<string, string | null>>;
+	/** Changes some configs of a topic. Null brings back a default. */
+	setConfigs(name: string, changes: Readonly<Record<string, string | number | null>>): Promise<void>;
+	/** Deletes a partition's records before an offset. */
+	deleteRecords(before: TopicOffset): Promise<void>;
+	/** Describes some topics, or by name all but the internal ones. */
+	topics(names?: readonly string[]): Promise<TopicInfo[]>;
+	/** Describes all consumer groups, by id. */
+	groups(): Promise<GroupInfo[]>;
+	/** Returns a group's committed offsets. */
+	committed(groupId: string): Promise<TopicOffset[]>;
+	/** Sets the offsets of a group that has no members. */
+	commit(groupId: string, offsets: readonly TopicOffset[]): Promise<void>;
+	/** Deletes a group that has no members, with its offsets. */
+	deleteGroup(groupId: string): Promise<void>;
+	/** Closes the client's producers and consumers, and then its connections. */
+	close(): Promise<void>;
+	/** Calls {@linkcode KafkaClient.close}. */
+	[Symbol.asyncDispose](): Promise<void>;
+}
 /** Options of `KafkaClient.consumer()`. */
 export interface KafkaConsumerOptions<Key, Value> extends KafkaCodecs<Key, Value> {
 	/** The group, whose members share the partitions. */
@@ -522,7 +636,7 @@ export declare class KafkaProducer<Key = string | Uint8Array, Value = string | U
 	/** Calls {@linkcode KafkaProducer.close}. */
 	[Symbol.asyncDispose](): Promise<void>;
 }
-import type { Codec } from "../../kv/_shared_1.d.ts";
+import { Codec } from "../../kv/_shared_1.d.ts";
 /** A partition of a topic. */
 export interface TopicPartition {
 	/** The topic's name. */
@@ -681,8 +795,8 @@ export interface Topic {
 	/** The lists of replicas that a client has given, by partition. */
 	readonly assignments?: Readonly<Record<number, readonly number[]>> | undefined;
 }
-import type { FileSystem } from "../../_internal/_shared_2.d.ts";
-import type { StorageFile } from "../../_internal/_shared_2.d.ts";
+import { FileSystem } from "../../_internal/_shared_1.d.ts";
+import { StorageFile } from "../../_internal/_shared_1.d.ts";
 /** The part of a file system that {@linkcode Files} needs. */
 export type Disk = Omit<FileSystem, "link" | "lock">;
 export declare class Files {
@@ -799,7 +913,7 @@ export declare class BrokerLogError extends CodedError {
 	/** Makes an error of a kind. */
 	constructor(code: BrokerLogErrorCode, message: string, options?: ErrorOptions);
 }
-import type { Clock } from "../../_internal/_shared_1.d.ts";
+import { Clock } from "../../_internal/_shared_1.d.ts";
 /** The state of a {@linkcode LogReplica} beside its logs. It survives JSON. */
 export interface ReplicaState {
 	/** The index of the last command that began a session. */
@@ -842,7 +956,7 @@ export declare class LogReplica {
 	 */
 	static copy(log: SegmentLog, end: number, pull: (offset: number) => Promise<Uint8Array>): Promise<boolean>;
 }
-import { type Log } from "../../_internal/_shared_1.d.ts";
+import { Log } from "../../_internal/_shared_1.d.ts";
 /** Options of {@linkcode LogStore.open}, which the broker has checked. */
 export interface LogStoreOptions {
 	/** Default: `always`. */
@@ -1011,7 +1125,7 @@ export interface Replication {
 export declare function groupOf(name: string): string;
 /** The {@linkcode Replication} of a single broker, which has the id 1 and leads every log. */
 export declare function standalone(store: LogStore): Replication;
-import type { Inventory } from "../../_internal/_shared_1.d.ts";
+import { Inventory } from "../../_internal/_shared_1.d.ts";
 /**
  * When appends are synced: before they are acknowledged, every second, or when a segment is full.
  * Acknowledged records survive the end of the process in each mode, and a power cut only in the first.
@@ -1085,6 +1199,97 @@ export declare class SegmentLog implements WritableLog {
 	saveCheckpoint(state: unknown, file?: "checkpoint" | "cleanings"): void;
 	/** Ends the log's use; its store calls this. */
 	close(): void;
+}
+import { ServerTls } from "../../_internal/_shared_1.d.ts";
+/** The bounds of a broker. */
+export interface BrokerLimits extends AmqpLimits, KafkaLimits {
+	/** The connections of both protocols together. Further ones are closed at once. */
+	maxConnections: number;
+	/** The size of the logs of a broker without a folder, beyond which it acts as on a full disk. */
+	maxMemoryBytes: number;
+}
+/** The defaults of {@linkcode BrokerLimits}. */
+export declare const DEFAULT_BROKER_LIMITS: Readonly<BrokerLimits>;
+/** Options of `Broker.start()`. */
+export interface BrokerOptions {
+	/** The port of AMQP; 0 picks a free one. Default: 5672. */
+	port?: number | undefined;
+	/** The port of Kafka. Default: 9092, or a free one if `port` is 0. */
+	kafkaPort?: number | undefined;
+	/** The port of RabbitMQ's management API; 0 picks a free one. Default: none. */
+	managementPort?: number | undefined;
+	/** The address to listen on. Default: 127.0.0.1. */
+	hostname?: string | undefined;
+	/** The data folder. Default: none, so that everything is in memory. */
+	dataDir?: string | undefined;
+	/** When writes are synced: before they are acknowledged (default), every second, or never. */
+	sync?: SyncMode | undefined;
+	/** The password of the user `admin`, for both protocols: short for `users: { admin: password }`. */
+	password?: string | undefined;
+	/** Passwords by user name, for both protocols. Default: guest/guest for AMQP, no login for Kafka. */
+	users?: Readonly<Record<string, string>> | undefined;
+	/** A bearer token that makes a request to the management API an administrator's, whatever users there are. */
+	localSecret?: string | undefined;
+	/** Allows a `hostname` other than loopback without `users`. */
+	allowAnonymous?: boolean | undefined;
+	/**
+	 * The version of RabbitMQ, such as `4` or `"3.12"`, which decides the greeting and the default limits. As in an
+	 * image's tag, the parts that are left out mean the newest. Default: 3.13.0, with the largest message of version 4.
+	 */
+	version?: string | number | undefined;
+	/**
+	 * The version of Kafka, `3` or `4`. With either, sessions last at least 6 seconds as in Kafka, and version 3 lacks
+	 * `group.protocol=consumer`. Default: none, which allows both.
+	 */
+	kafkaVersion?: string | number | undefined;
+	/** AMQP's virtual hosts beside `/`. */
+	vhosts?: readonly string[] | undefined;
+	/**
+	 * The parsed contents of RabbitMQ's `definitions.json`. Its users are for AMQP only, and replace guest/guest.
+	 * Its settings replace the stored ones, and the rest is declared if it is missing. A part that the broker lacks is an error.
+	 */
+	definitions?: object | undefined;
+	/** Kafka's topics by name, which are created if they are missing. */
+	topics?: Readonly<Record<string, TopicOptions>> | undefined;
+	/**
+	 * Kafka's broker configs by its own names, such as `log.retention.hours`. Options and limits that mean the
+	 * same come first. Those that only tune Kafka have no effect, and any other that the broker lacks is an error.
+	 */
+	kafkaConfigs?: Readonly<Record<string, string | number | boolean>> | undefined;
+	/** How long a Kafka group that was empty waits for further members. Default: 0. */
+	rebalanceDelayMs?: number | undefined;
+	/** The address that Kafka's clients are told. Default: the one that each has connected to. */
+	advertised?: Partial<BrokerAddress> | undefined;
+	/** Whether a Kafka client that asks for an unknown topic creates it. Default: true. */
+	autoCreateTopics?: boolean | undefined;
+	/** Whether the response that creates a topic at its first use still calls it unknown, as Kafka's does. Default: false. */
+	delayAutoCreate?: boolean | undefined;
+	/** The partitions of a topic that is created without a number. Default: 1. */
+	defaultPartitions?: number | undefined;
+	/** The highest replication factor and `min.insync.replicas` that a topic may ask for, without more copies. */
+	maxReplicationFactor?: number | undefined;
+	/**
+	 * The replicas that Kafka's clients are told of. Every broker stores every partition in either case.
+	 * Default: `"requested"` for a single broker, and `"all"` in a cluster.
+	 */
+	reportedReplicas?: "all" | "requested" | undefined;
+	/** The logs of a cluster, in place of `dataDir`. Whoever has made them closes them. */
+	replication?: Replication | undefined;
+	/** Serves both ports with TLS. */
+	tls?: ServerTls | undefined;
+	/** Default: {@linkcode DEFAULT_BROKER_LIMITS}. */
+	limits?: Partial<BrokerLimits> | undefined;
+	/** Receives log entries. */
+	log?: Log | undefined;
+	/** Times TTLs, delays, retention and sessions. Heartbeats and long polls keep real time. */
+	clock?: Clock | undefined;
+	/**
+	 * The time of the clients, if `clock` jumps ahead of it. A jump then ends no session of a Kafka client that is
+	 * connected, and records that are produced after it do not count as old. Default: `clock`.
+	 */
+	clientClock?: Clock | undefined;
+	/** Closes the broker when it aborts. */
+	signal?: AbortSignal | undefined;
 }
 /** Options of `AmqpHost.consume()`. */
 export interface ConsumeOptions {
@@ -1175,6 +1380,45 @@ export interface Windowed<Value> {
 	end: number;
 	/** The aggregate. */
 	value: Value;
+}
+import { Database } from "../../kv/_shared_1.d.ts";
+/** Options of {@linkcode StreamJob.start}. */
+export interface StreamJobOptions {
+	/** The job's consumer group. Processes that run the same job share its partitions. */
+	id: string;
+	/** Holds the state of this process. It is a cache of the topic `ID-changelog`, and may start empty. */
+	state: Database;
+	/** How long the others wait for a process that has vanished. Default: 10 seconds. */
+	sessionTimeoutMs?: number | undefined;
+}
+/** Counts of a {@linkcode StreamJob} in this process. */
+export interface StreamJobStats {
+	/** The records whose results have been committed. */
+	processed: number;
+	/** Those of them that came too late for a window or a join. */
+	late: number;
+}
+/**
+ * A running {@linkcode Topology}. The results of each batch of records, the changes of the state and
+ * the new offsets are one transaction, so each record has its effect exactly once.
+ */
+export declare class StreamJob implements AsyncDisposable {
+	#private;
+	/** Resolves after `close()`. If a step throws, it rejects with `invalid_record`, and nothing of that batch is committed. */
+	readonly finished: Promise<void>;
+	private constructor();
+	/**
+	 * Creates the job's own topics, and starts it.
+	 *
+	 * @throws {KafkaError} If a source topic is missing, or their numbers of partitions differ.
+	 */
+	static start(client: KafkaClient, topology: Topology, options: StreamJobOptions): Promise<StreamJob>;
+	/** Returns the current counts. */
+	stats(): StreamJobStats;
+	/** Finishes the batch that is under way, and leaves the group. */
+	close(): Promise<void>;
+	/** Calls {@linkcode StreamJob.close}. */
+	[Symbol.asyncDispose](): Promise<void>;
 }
 /** Options of {@linkcode Topology.stream}. */
 export interface SourceOptions<Value> {

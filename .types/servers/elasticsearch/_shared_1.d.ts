@@ -320,7 +320,7 @@ export interface FacetResult {
 	/** Of facets with one bucket: the results of the inner facets. */
 	facets?: Record<string, FacetResult>;
 }
-import type { ConnectionInfo } from "../../web/server/mod.d.ts";
+import { ConnectionInfo } from "../../web/_shared_1.d.ts";
 /** Counts of a handler's work since it was made. */
 export interface SearchHandlerStats {
 	/** The requests, refused ones included. */
@@ -396,9 +396,9 @@ export interface SearchHttpLimits extends SearchLimits {
 }
 /** The default {@linkcode SearchHttpLimits}. */
 export declare const DEFAULT_SEARCH_HTTP_LIMITS: Readonly<SearchHttpLimits>;
-import type { Log } from "../../_internal/_shared_1.d.ts";
-import type { Clock } from "../../_internal/_shared_1.d.ts";
-import type { ClientTlsOptions } from "../../web/http_client/mod.d.ts";
+import { Log } from "../../_internal/_shared_1.d.ts";
+import { Clock } from "../../_internal/_shared_1.d.ts";
+import { ClientTlsOptions } from "../../web/_shared_1.d.ts";
 /** Options of {@linkcode createHandler}, which a server takes too. */
 export interface SearchHandlerOptions {
 	/** The folder in which each index has a sub-folder of its name. Without it, the indexes are in memory. */
@@ -439,8 +439,8 @@ export interface SearchHandlerOptions {
 	/** A clock in place of the real one. */
 	clock?: Clock | undefined;
 }
-import type { TlsFiles } from "../../_internal/_shared_1.d.ts";
-import type { TlsOptions } from "../../web/server/mod.d.ts";
+import { TlsFiles } from "../../_internal/_shared_1.d.ts";
+import { TlsOptions } from "../../web/_shared_1.d.ts";
 /** The limits of a server: those of its indexes, of the API, and on connections. */
 export interface SearchServerLimits extends SearchHttpLimits {
 	/** The connections that are open at once; 503 beyond. Default: 4,096. */
@@ -510,7 +510,7 @@ export declare class SearchServer implements AsyncDisposable {
 	/** Closes the server. */
 	[Symbol.asyncDispose](): Promise<void>;
 }
-import type { FileSystem } from "../../_internal/_shared_2.d.ts";
+import { FileSystem } from "../../_internal/_shared_1.d.ts";
 /** The bounds of an index. Limits that also exist in Elasticsearch have the same defaults. */
 export interface SearchLimits {
 	/** The number of fields, objects and variants. @default {1000} */
@@ -1078,7 +1078,7 @@ export interface SearchResult<Document = SearchDocument> {
 	/** Whether `timeoutMs` ran out, so that hits and counts are partial. */
 	timedOut: boolean;
 }
-import type { JsonNumber } from "../../parser/_shared_1.d.ts";
+import { JsonNumber } from "../../parser/_shared_1.d.ts";
 /** A document: any JSON object. Each field may hold one value or an array of them. */
 export type SearchDocument = Record<string, unknown>;
 /**

@@ -4,7 +4,7 @@ export interface Registration extends AsyncDisposable {
 	/** Removes the instance. */
 	close(): Promise<void>;
 }
-import { type GrpcChannelOptions } from "../../rpc/grpc/mod.d.ts";
+import { GrpcChannelOptions } from "../../rpc/_shared_1.d.ts";
 /** Bounds the time of a call. */
 export interface CallBounds {
 	signal?: AbortSignal | undefined;
@@ -40,10 +40,51 @@ export declare class Endpoints {
 	stream(service: string, method: string, request: AnyMessage, bounds: CallBounds): AsyncGenerator<AnyMessage>;
 	close(): Promise<void>;
 }
-import type { Bytes } from "./client.d.ts";
-import type { EtcdClient } from "./client.d.ts";
-import type { RequestOptions } from "./client.d.ts";
-import type { Step } from "./client.d.ts";
+import { MemberId } from "../../raft/_shared_1.d.ts";
+import { EtcdPeerTls } from "./server.d.ts";
+/** A member and its cluster in etcd's terms: by names and URLs. */
+export interface BootstrapOptions {
+	/** The member's data directory. */
+	dataDir: string;
+	/** The member's name. */
+	name: string;
+	/** The URLs at which the others reach it. */
+	peerUrls: readonly string[];
+	/** The peer URLs of all members, by name. */
+	initialCluster: ReadonlyMap<string, readonly string[]>;
+	/** Tells apart clusters that have the same URLs. Default: `etcd-cluster`. */
+	token?: string;
+	/** Whether the cluster runs already, and has added this member. Default: false. */
+	isExisting?: boolean;
+	/** Removes all other members from an existing data directory. Only for when they are lost for good. Default: false. */
+	forceNewCluster?: boolean;
+	/** TLS for asking the running cluster. */
+	peerTls?: EtcdPeerTls;
+	/** The secret of the running cluster. */
+	peerSecret?: string;
+}
+/** The options of an `EtcdServer` that say who it is. */
+export interface MemberIdentity {
+	/** The member's id. */
+	id: MemberId;
+	/** The cluster's id. */
+	clusterId: bigint;
+	/** The addresses of the members that are known without the log. */
+	members: ReadonlyMap<MemberId, string>;
+	/** Whether it must not found a cluster. */
+	join: boolean;
+}
+/**
+ * Finds a member's ids as etcd does: in its data directory, else from the running cluster, else from the URLs of
+ * a new one. A directory that `etcdctl snapshot restore` made is converted on the way.
+ *
+ * Rejects with a `RaftError`: `invalid_argument` where the cluster does not expect this member, `corrupted`.
+ */
+export declare function bootstrap(options: BootstrapOptions): Promise<MemberIdentity>;
+import { Bytes } from "./client.d.ts";
+import { EtcdClient } from "./client.d.ts";
+import { RequestOptions } from "./client.d.ts";
+import { Step } from "./client.d.ts";
 /** A promise that this client is alive. Keys that go with it are deleted when it ends. */
 export declare class Lease implements AsyncDisposable {
 	#private;
@@ -101,16 +142,148 @@ export declare class Leadership extends Held {
 	/** Announces another value, if it still leads. */
 	proclaim(value: string | Uint8Array, options?: RequestOptions): Promise<void>;
 }
-import type { Clock } from "../../_internal/_shared_1.d.ts";
-import type { Tracer } from "../../_internal/_shared_5.d.ts";
-import type { ServerInterceptor } from "../../rpc/grpc/mod.d.ts";
-import type { JwtAlgorithm } from "../../web/middleware/mod.d.ts";
-import type { JwtKey } from "../../web/middleware/mod.d.ts";
-import { type Disk } from "../../raft/_shared_1.d.ts";
-import { type MemberId } from "../../raft/_shared_1.d.ts";
-import { type NodeLogEntry } from "../../raft/_shared_1.d.ts";
-import { type NodeStatus } from "../../raft/_shared_1.d.ts";
-import { type Transport } from "../../raft/_shared_1.d.ts";
+/** Options of a {@linkcode LocalCluster}, which all its members get. Each has a folder in `dataDir`. */
+export interface LocalClusterOptions extends Omit<EtcdOptions, "id" | "name" | "members" | "join" | "clusterId"> {
+	/** Sees each message between members. */
+	onMessage?: (from: MemberId, to: MemberId, kind: string) => void;
+	/** Called when a member had to stop, after a failed `fsync` for example. */
+	onFailure?: (id: MemberId, error: Error) => void;
+}
+/** A place in a {@linkcode LocalCluster}. */
+export interface LocalNode {
+	/** Its id, from 1 to 3. */
+	readonly id: MemberId;
+	/** The member, while it runs. */
+	readonly member: EtcdMember | undefined;
+	/** Whether it is cut off from the others. */
+	readonly isPartitioned: boolean;
+}
+/**
+ * Three members in one process, which can be stopped, restarted and partitioned: for development, and for tests of
+ * what a program does when its store loses a node.
+ *
+ * @example
+ * ```ts
+ * import { LocalCluster } from "@groundwork/std/servers/etcd";
+ *
+ * await using cluster = await LocalCluster.start();
+ * await cluster.stop(1n);
+ * // Waits for the next leader. A write during the election can end with an unknown outcome.
+ * await cluster.serving?.node.readIndex();
+ * await cluster.serving?.call("KV", "put", { key: new TextEncoder().encode("name") });
+ * ```
+ */
+export declare class LocalCluster implements AsyncDisposable {
+	#private;
+	private constructor();
+	/** Starts the members, and waits up to five seconds for a leader. Rejects like `RaftNode.start()`. */
+	static start(options?: LocalClusterOptions): Promise<LocalCluster>;
+	/** Makes the `dataDir` of a cluster from a backup. Rejects like `restoreBackup()`. */
+	static restore(backup: Uint8Array | {
+		path: string;
+	}, dataDir: string): Promise<void>;
+	/** The three nodes at this moment. */
+	get nodes(): LocalNode[];
+	/** The best member to serve a request: one that is connected, and of those the leader. */
+	get serving(): EtcdMember | undefined;
+	/** Stops a member. */
+	stop(id: MemberId): Promise<void>;
+	/** Starts a member again, after stopping it if it runs. It needs a `dataDir`, to remember its votes. */
+	restart(id: MemberId): Promise<void>;
+	/** Cuts a member off from the others, or connects it again. */
+	partition(id: MemberId, isPartitioned?: boolean): void;
+	/** Stops all members. */
+	close(): Promise<void>;
+	/** The same as {@linkcode close}. */
+	[Symbol.asyncDispose](): Promise<void>;
+}
+import { ByteStream } from "../../_internal/_shared_1.d.ts";
+import { ConnectionInfo } from "../../web/_shared_1.d.ts";
+import { Http2ServerStream } from "../../web/_shared_1.d.ts";
+import { EtcdMessage } from "./client.d.ts";
+import { WatchEvent } from "./client.d.ts";
+import { RaftNode } from "../../raft/_shared_1.d.ts";
+/** The figures of a store. */
+export interface EtcdStats {
+	/** The current revision. */
+	revision: number;
+	/** Bytes of keys and values with their history; the quota applies to them. */
+	keyBytes: number;
+	/** The number of leases. */
+	leases: number;
+	/** The number of watches on this member. */
+	watchers: number;
+}
+/**
+ * A member of a replicated store with etcd's API, without a port of its own: give `onStream` and `fetch` to
+ * an HTTP server. `EtcdServer` does that.
+ *
+ * @example
+ * ```ts
+ * import { EtcdMember } from "@groundwork/std/servers/etcd";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using member = await EtcdMember.start();
+ * const { header } = await member.call("KV", "put", { key: new TextEncoder().encode("name") });
+ * assertEquals(header.revision, 2n);
+ * ```
+ */
+export declare class EtcdMember implements AsyncDisposable {
+	#private;
+	private constructor();
+	/** Opens the log and starts; a single member leads when this resolves. Rejects like `RaftNode.start()`. */
+	static start(options?: EtcdMemberOptions): Promise<EtcdMember>;
+	/** The member's Raft node. */
+	get node(): RaftNode;
+	/** Resolves to true when the cluster has recorded this member's name and URLs, false if it stops before. */
+	get published(): Promise<boolean>;
+	/** Resolves when the member is closed or removed from its cluster; rejects when it had to stop. */
+	get finished(): Promise<void>;
+	/** False while a client that posed as a member would get around authentication. */
+	get admitsPeers(): boolean;
+	/** Whether a member was removed from the cluster. */
+	wasRemoved(id: bigint): boolean;
+	/** Serves an HTTP/2 stream if it is a gRPC call, and tells whether it was. */
+	onStream(stream: Http2ServerStream, connection: ByteStream): boolean;
+	/** Serves the JSON gateway, the probes, `/metrics` and `/version`. It does not check `Origin` or `Host`. */
+	fetch(request: Request, info: ConnectionInfo): Promise<Response>;
+	/** Calls a unary method as `root`, with messages like those of `EtcdClient.call()`. */
+	call(service: string, method: string, request: EtcdMessage): Promise<EtcdMessage>;
+	/** The latest events that have not been compacted, newest first. Their bytes must not be changed. */
+	recentEvents(limit: number): WatchEvent[];
+	/** Resolves if the member has a quorum and no alarm; rejects with the reason otherwise. */
+	check(): Promise<void>;
+	/**
+	 * A backup of what this member has applied, as `etcdctl snapshot save` writes it: a bbolt database followed
+	 * by its SHA-256. It needs no quorum; after `node.readIndex()` it has every acknowledged write.
+	 * For a large store, use {@linkcode snapshotStream}.
+	 */
+	snapshot(): Promise<Uint8Array>;
+	/** @internal Gives a single member in memory the keys with their history, the leases and the users of a backup. */
+	adopt(backup: Uint8Array): void;
+	/**
+	 * The backup of {@linkcode snapshot} as a stream, made as fast as it is read. It has the state as of the first
+	 * read. Compacted values stay on disk until it ends or is cancelled.
+	 */
+	snapshotStream(): ReadableStream<Uint8Array>;
+	/** @internal Whether authentication is on. */
+	get isAuthEnabled(): boolean;
+	/** The figures of the store. */
+	stats(): EtcdStats;
+	/** Hands leadership over if the member leads, ends all calls, and stops the member. */
+	close(): Promise<void>;
+	/** The same as {@linkcode close}. */
+	[Symbol.asyncDispose](): Promise<void>;
+}
+import { Clock } from "../../_internal/_shared_1.d.ts";
+import { Tracer } from "../../_internal/_shared_1.d.ts";
+import { ServerInterceptor } from "../../rpc/_shared_1.d.ts";
+import { JwtAlgorithm } from "../../web/_shared_1.d.ts";
+import { JwtKey } from "../../web/_shared_1.d.ts";
+import { Disk } from "../../raft/_shared_1.d.ts";
+import { NodeLogEntry } from "../../raft/_shared_1.d.ts";
+import { NodeStatus } from "../../raft/_shared_1.d.ts";
+import { Transport } from "../../raft/_shared_1.d.ts";
 /** The limits of a member. */
 export interface EtcdLimits {
 	/** Bytes in one request. @default {1572864} */
@@ -225,4 +398,35 @@ export interface EtcdMemberOptions extends EtcdOptions {
 	/** Refuses changes of membership, for a transport that reaches no others. Default: false. */
 	hasFixedMembers?: boolean;
 }
+import { RaftRepairReport } from "../../raft/_shared_1.d.ts";
+/**
+ * Rebuilds damaged data directories from what is left in them, as if from a backup. Give it the directory of a
+ * single member, that of a `LocalCluster`, or those of all members of a cluster, none of which may be running.
+ * A cluster loses nothing as long as a majority of its directories is sound. The old files are moved aside.
+ *
+ * Rejects with a `RaftError`: `locked` while a member runs, and `invalid_argument` if members are left out.
+ */
+export declare function repairEtcd(dataDirs: string | readonly string[]): Promise<RaftRepairReport>;
+/** For whom a backup is restored. */
+export interface RestoreOptions {
+	/** The folder of the member, which must be new. */
+	dataDir: string;
+	/** The member's id. Default: 1. */
+	id?: MemberId;
+	/** All members of the new cluster with their `host:port`. Default: this one alone. */
+	members?: ReadonlyMap<MemberId, string>;
+	/** The id of the new cluster. Default: 1. */
+	clusterId?: bigint;
+}
+/**
+ * Makes the folder of a member from a backup, as `etcdctl snapshot save` writes it: keys, leases and users
+ * come with their revisions, members are new. Restore the same backup for each member. With `{ path }` the
+ * file is read piece by piece, and only its keys are held in memory.
+ *
+ * Rejects with a `RaftError`: `corrupted` where the backup is damaged, `invalid_argument` where the folder
+ * is in use.
+ */
+export declare function restoreBackup(backup: Uint8Array | {
+	path: string;
+}, options: RestoreOptions): Promise<void>;
 export {};

@@ -79,8 +79,8 @@ export interface KvConnectBackend {
  * @throws {KvConnectError} If the name is not up to 64 letters, digits, `_`, `.` and `-`.
  */
 export declare function databasePrefix(name: string): Uint8Array;
-import { type Log } from "../../_internal/_shared_1.d.ts";
-import { type Clock } from "../../_internal/_shared_1.d.ts";
+import { Log } from "../../_internal/_shared_1.d.ts";
+import { Clock } from "../../_internal/_shared_1.d.ts";
 /** Options of a {@linkcode KvConnectHandler}. */
 export interface KvConnectOptions {
 	/** The access token that clients must present: their `DENO_KV_ACCESS_TOKEN`. */
@@ -158,9 +158,9 @@ export interface KvConnectLimits {
 }
 /** The default limits. Those on a single request are the ones that Deno's client enforces. */
 export declare const DEFAULT_KV_CONNECT_LIMITS: Readonly<KvConnectLimits>;
-import type { TlsFiles } from "../../_internal/_shared_1.d.ts";
-import type { TlsOptions } from "../../web/server/mod.d.ts";
-import { Database } from "../../kv/mod.d.ts";
+import { TlsFiles } from "../../_internal/_shared_1.d.ts";
+import { TlsOptions } from "../../web/_shared_1.d.ts";
+import { Database } from "../../kv/_shared_1.d.ts";
 /** Options of {@linkcode KvConnectServer.start}. */
 export interface KvConnectServerOptions extends Omit<KvConnectOptions, "token"> {
 	/** The access token that clients must present: their `DENO_KV_ACCESS_TOKEN`. */

@@ -40,7 +40,96 @@ export interface AggregatorStats {
 	/** The files and folders that could not be read at some time, or only in part. */
 	readonly unreadableFiles: number;
 }
-import { type ClientTlsOptions } from "../../web/http_client/mod.d.ts";
+import { Log } from "../../_internal/_shared_1.d.ts";
+import { Clock } from "../../_internal/_shared_1.d.ts";
+/** The options of {@linkcode LogAgent.start}. One of `configFile` and `config` is required. */
+export interface LogAgentOptions {
+	/** The path of a YAML file, in which relative paths start at its folder; or that of Promtail's. */
+	configFile?: string | undefined;
+	/** The same settings as YAML text or as an object. */
+	config?: string | object | undefined;
+	/** Replaces `${NAME}` and `${NAME:-default}` in the YAML with environment variables. Default: false. */
+	expandEnv?: boolean | undefined;
+	/** The stream that a `stdin` source reads. Default: the process's standard input. */
+	stdin?: ReadableStream<Uint8Array> | undefined;
+	/** Starts even if a file of the state is missing or cut short, without that part. Default: false. */
+	repair?: boolean | undefined;
+	/** Closes the agent when it aborts. */
+	signal?: AbortSignal | undefined;
+	/** Receives connections, outages and losses. By default, problems go to standard error. */
+	log?: Log | undefined;
+	/** A clock in place of the real one. */
+	clock?: Clock | undefined;
+}
+/** A source of a running agent. */
+export interface LogSourceStatus {
+	/** Its path or pattern, `standard input`, `syslog on HOST:PORT`, or `journal` or `docker` with its place. */
+	readonly name: string;
+	/** `watching` for a pattern, and for a file that does not exist yet. */
+	readonly state: "streaming" | "watching";
+	/** The files that a path or a pattern matches now, without rotated ones. */
+	readonly files?: number;
+	/** The port of a syslog source. */
+	readonly port?: number;
+}
+/** The state of an agent. */
+export interface LogAgentStats {
+	/** The sources, in the order of the configuration. */
+	readonly sources: readonly LogSourceStatus[];
+	/** The aggregators, likewise. */
+	readonly aggregators: readonly AggregatorStats[];
+}
+/**
+ * Follows log files through rotation, and sends their lines to log servers or to Loki. It also reads
+ * standard input, the journal, Docker's containers and syslog.
+ *
+ * Each batch is saved with its ID before it is sent, so a killed agent neither loses nor repeats a
+ * line of a file. While a server is away, the agent holds one batch in memory.
+ *
+ * @example
+ * ```ts ignore
+ * import { LogAgent } from "@groundwork/std/servers/loki/agent";
+ *
+ * await using agent = await LogAgent.start({
+ *   config: { sources: ["/var/log/app/*.log"], aggregators: ["logs.example.com:9000"] },
+ * });
+ * await agent.finished;
+ * ```
+ */
+export declare class LogAgent implements AsyncDisposable {
+	#private;
+	private constructor();
+	/**
+	 * Starts an agent. It does not wait for the aggregators, which may be down.
+	 *
+	 * @throws {LogsError} `bad_data` for a wrong configuration, `locked` if another agent has the state
+	 * folder, and `corrupt` or `unsupported` if the state cannot be read.
+	 * @throws {ListenError} If a syslog port cannot be bound.
+	 * @throws {TypeError} If an option is unknown or of the wrong type.
+	 */
+	static start(options: LogAgentOptions): Promise<LogAgent>;
+	/** The agent's name, which its lines carry as the label `source`. */
+	get name(): string;
+	/**
+	 * Resolves when the agent has closed, and rejects if a failure closed it. An agent whose only source
+	 * is standard input closes by itself when that has ended and is acknowledged.
+	 */
+	get finished(): Promise<void>;
+	/** Returns the state of the sources and the aggregators. */
+	stats(): LogAgentStats;
+	/**
+	 * Waits until the sources have nothing more to read, and every aggregator has acknowledged it all.
+	 * That includes the end of standard input, and the `line_timeout` of an unfinished line.
+	 *
+	 * @throws {LogsError} `closed` if the agent closes before that.
+	 */
+	flush(): Promise<void>;
+	/** Stops reading and sending. The next start goes on where this one stopped. */
+	close(): Promise<void>;
+	/** Closes the agent. */
+	[Symbol.asyncDispose](): Promise<void>;
+}
+import { ClientTlsOptions } from "../../web/_shared_1.d.ts";
 /** The options of {@linkcode LogClient.connect}. */
 export interface LogClientOptions {
 	/** The server's token. An agent's token allows only `write()`. */
@@ -179,7 +268,7 @@ export interface FormatLineOptions {
  * ```
  */
 export declare function formatLine({ source, timeMs, line }: Pick<LogLine, "source" | "timeMs" | "line">, options?: FormatLineOptions): string;
-import type { ConnectionInfo } from "../../web/server/mod.d.ts";
+import { ConnectionInfo } from "../../web/_shared_1.d.ts";
 /** The HTTP API of a log store as a fetch handler. */
 export interface LogHandler extends AsyncDisposable {
 	/** Responds to a request. It never rejects. */
@@ -209,9 +298,9 @@ export interface LogHandler extends AsyncDisposable {
  * ```
  */
 export declare function createHandler(logs: LogStore, options?: LogHandlerOptions): LogHandler;
-import type { TlsFiles } from "../../_internal/_shared_1.d.ts";
-import type { TlsOptions } from "../../web/server/mod.d.ts";
-import type { WebSocketConnection } from "../../web/websocket/mod.d.ts";
+import { TlsFiles } from "../../_internal/_shared_1.d.ts";
+import { TlsOptions } from "../../web/_shared_1.d.ts";
+import { WebSocketConnection } from "../../web/_shared_1.d.ts";
 /** The limits of the HTTP API. */
 export interface LogHttpLimits {
 	/** The body of a request, before and after decompression; 413 beyond. @default {16777216} */
@@ -426,9 +515,7 @@ export declare class LogStore implements AsyncDisposable {
 	/** Closes the store. */
 	[Symbol.asyncDispose](): Promise<void>;
 }
-import type { FileSystem } from "../../_internal/_shared_2.d.ts";
-import type { Log } from "../../_internal/_shared_1.d.ts";
-import type { Clock } from "../../_internal/_shared_1.d.ts";
+import { FileSystem } from "../../_internal/_shared_1.d.ts";
 /** The limits of a log store. */
 export interface LogStoreLimits {
 	/** The text of one line in UTF-8. A longer line is refused. @default {4194304} */

@@ -45,10 +45,10 @@ export interface MailLimits {
 }
 /** The default limits. */
 export declare const DEFAULT_MAIL_LIMITS: Readonly<MailLimits>;
-import type { Log } from "../../_internal/_shared_1.d.ts";
-import type { TlsCertificate } from "../../_internal/_shared_1.d.ts";
-import type { TlsFiles } from "../../_internal/_shared_1.d.ts";
-import type { Clock } from "../../_internal/_shared_1.d.ts";
+import { Log } from "../../_internal/_shared_1.d.ts";
+import { TlsCertificate } from "../../_internal/_shared_1.d.ts";
+import { TlsFiles } from "../../_internal/_shared_1.d.ts";
+import { Clock } from "../../_internal/_shared_1.d.ts";
 /**
  * How SMTP is encrypted: `optional` offers STARTTLS, `required` takes no mail before it, and with
  * `implicit` a connection begins with the handshake.

@@ -31,7 +31,7 @@ export interface Network {
 	/** Connects to `host:port` and greets. Rejects with a {@linkcode CallError}. */
 	dial(address: string, greeting: Greeting, signal: AbortSignal): Promise<Channel>;
 }
-import { type Clock } from "../../_internal/_shared_1.d.ts";
+import { Clock } from "../../_internal/_shared_1.d.ts";
 /** Time, chance and the event loop, which a simulator replaces. */
 export interface Runtime {
 	/** The source of time and timers. */

@@ -10,7 +10,6 @@ export interface RedisLogEntry {
 	/** The message, on one line. */
 	message: string;
 }
-import type { RedisServer } from "./_shared_2.d.ts";
 /** Options of {@linkcode RedisServer.startCluster}. */
 export interface RedisServerClusterOptions {
 	/** The number of servers, primaries and replicas together. Default 6. */
@@ -67,8 +66,8 @@ export interface RedisServerCluster extends AsyncDisposable {
 	/** Stops all servers. */
 	close(): Promise<void>;
 }
-import type { ServerTls } from "../../_internal/_shared_1.d.ts";
-import type { Clock } from "../../_internal/_shared_1.d.ts";
+import { ServerTls } from "../../_internal/_shared_1.d.ts";
+import { Clock } from "../../_internal/_shared_1.d.ts";
 /** The limits of a {@linkcode RedisServer}. Each is a parameter of redis.conf, which `CONFIG SET` can change. */
 export interface RedisLimits {
 	/** Open connections; more are refused. The parameter `maxclients`. @default {10000} */
@@ -360,5 +359,189 @@ export declare class ReplyParser {
 	 * @throws {RespProtocolError} when the bytes are not a valid reply, or exceed a limit.
 	 */
 	next(): RespValue | undefined;
+}
+import { CodedError } from "../../_internal/_shared_1.d.ts";
+/** How {@linkcode RedisServer.close} ends a server. */
+export interface RedisCloseOptions {
+	/** Whether to write a snapshot first. By default where there are save points, as Redis does. */
+	save?: boolean;
+	/** Whether to end even if that, or the append-only file, cannot be written. */
+	force?: boolean;
+}
+/** The counters of a {@linkcode RedisServer}. `CONFIG RESETSTAT` resets the totals, and `INFO` has more. */
+export interface RedisServerStats {
+	/** Connections that are open. */
+	connections: number;
+	/** Connections that have come, refused ones included. */
+	totalConnections: number;
+	/** Connections that were refused. */
+	rejectedConnections: number;
+	/** Commands that have run. */
+	commands: number;
+	/** Keys in all databases. */
+	keys: number;
+	/** The estimate of used memory, as `used_memory` of `INFO`. */
+	memoryBytes: number;
+	/** Reads that found their key. */
+	hits: number;
+	/** Reads that did not. */
+	misses: number;
+	/** Keys that were removed at the end of their TTL. */
+	expiredKeys: number;
+	/** Keys that were removed to make room. */
+	evictedKeys: number;
+}
+/** The server cannot start: a port that is taken, a file that is damaged, a parameter that is refused. Or it cannot end. */
+export declare class RedisServerError extends CodedError {
+	readonly code: "ERR_LISTEN" | "ERR_CONFIG" | "ERR_LOAD" | "ERR_SAVE";
+	/** Always `"RedisServerError"`. */
+	readonly name = "RedisServerError";
+	/**
+	 * An error of starting or ending.
+	 *
+	 * @param code `ERR_LISTEN`, `ERR_CONFIG`, `ERR_LOAD` or `ERR_SAVE`.
+	 * @param message What failed.
+	 * @param options The cause.
+	 */
+	constructor(code: "ERR_LISTEN" | "ERR_CONFIG" | "ERR_LOAD" | "ERR_SAVE", message: string, options?: ErrorOptions);
+}
+/**
+ * A Redis-compatible server in this process.
+ *
+ * Speaks RESP2 and RESP3 to any Redis client. Everything runs on the thread that started it; keys and
+ * values are byte strings. Snapshots are written in RDB format, the append-only file in the multi-part
+ * layout of Redis 7.
+ *
+ * It can be a primary, a replica or a node of a cluster, also together with Redis itself.
+ *
+ * @example In a test
+ * ```ts
+ * import { encodeRequest, RedisServer, ReplyParser } from "@groundwork/std/servers/redis";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using redis = await RedisServer.start({ port: 0 });
+ * using conn = await Deno.connect({ hostname: "127.0.0.1", port: redis.port });
+ * await conn.write(encodeRequest(["SET", "greeting", "hello"]));
+ * await conn.write(encodeRequest(["GET", "greeting"]));
+ * const parser = new ReplyParser();
+ * const buffer = new Uint8Array(1024);
+ * const replies: unknown[] = [];
+ * while (replies.length < 2) {
+ *   parser.feed(buffer.subarray(0, await conn.read(buffer) ?? 0));
+ *   for (let reply = parser.next(); reply !== undefined; reply = parser.next()) replies.push(reply);
+ * }
+ * assertEquals(replies, ["OK", "hello"]);
+ * ```
+ */
+export declare class RedisServer implements AsyncDisposable {
+	#private;
+	private constructor();
+	/**
+	 * Starts a server: reads its files, then listens.
+	 *
+	 * @throws {RedisServerError} `ERR_CONFIG` for a parameter that is refused, `ERR_LOAD` for a damaged file or a
+	 * folder that another server uses, `ERR_LISTEN` with a `ListenError` as its cause when it cannot listen.
+	 * If `signal` has aborted already, it throws its reason.
+	 *
+	 * @example
+	 * ```ts
+	 * import { RedisServer } from "@groundwork/std/servers/redis";
+	 * import { RedisClient } from "@groundwork/std/cache/redis_client";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using server = await RedisServer.start({ port: 0 });
+	 * await using redis = await RedisClient.connect(server.url);
+	 * assertEquals(await redis.get("missing"), null);
+	 * ```
+	 */
+	static start(options?: RedisServerOptions): Promise<RedisServer>;
+	/**
+	 * Makes the files of a server that refuses to start loadable again, with the data that is left. A file that
+	 * has to be cut is first copied to the folder `lost`. It does not replay the log, so a start can
+	 * still refuse a command that needs lost data, and then names the setting that skips it.
+	 *
+	 * @param options The options that the server is started with.
+	 * @returns A line for each file that was changed.
+	 * @throws {RedisServerError} `ERR_CONFIG` if the options name no files, `ERR_LOAD` if a server is using them.
+	 */
+	static repair(options: RedisServerOptions): string[];
+	/**
+	 * Starts a primary, its replicas and a Sentinel in this process, for tests.
+	 *
+	 * @example A failover
+	 * ```ts
+	 * import { RedisServer } from "@groundwork/std/servers/redis";
+	 * import { RedisClient } from "@groundwork/std/cache/redis_client";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using set = await RedisServer.startReplicaSet({ replicas: 2 });
+	 * await using redis = await RedisClient.connect({
+	 *   sentinel: { name: set.name, nodes: [{ port: set.sentinel.port }] },
+	 * });
+	 * await redis.set("greeting", "hello");
+	 * await set.failover();
+	 * assertEquals(await redis.get("greeting"), "hello");
+	 * ```
+	 *
+	 * @throws {RedisServerError} Like {@linkcode RedisServer.start}.
+	 */
+	static startReplicaSet(options?: RedisReplicaSetOptions): Promise<RedisReplicaSet>;
+	/**
+	 * Starts a cluster in this process, for tests. All slots are served and all replicas follow when it resolves.
+	 *
+	 * @example A reshard and a failover
+	 * ```ts
+	 * import { RedisServer } from "@groundwork/std/servers/redis";
+	 * import { RedisCluster } from "@groundwork/std/cache/redis_client";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * await using cluster = await RedisServer.startCluster({ nodes: 6 });
+	 * await using redis = await RedisCluster.connect(cluster.urls);
+	 * await redis.set("greeting", "hello");
+	 * const owner = await cluster.moveSlot("greeting");
+	 * await cluster.failover(owner);
+	 * assertEquals(await redis.get("greeting"), "hello");
+	 * ```
+	 *
+	 * @throws {RedisServerError} Like {@linkcode RedisServer.start}.
+	 */
+	static startCluster(options?: RedisServerClusterOptions): Promise<RedisServerCluster>;
+	/** The port of the parameter `tls-port`, or 0. */
+	get tlsPort(): number;
+	/** Port that is listened on; 0 when there is only a Unix socket. */
+	get port(): number;
+	/** Address that is listened on: the first of several, or the path of a Unix socket. */
+	get hostname(): string;
+	/** The URL for clients, without the password: `redis://127.0.0.1:6379`, `rediss://…` or `unix:///…`. */
+	get url(): string;
+	/** Returns the counters, as a copy. */
+	stats(): RedisServerStats;
+	/** Settles when the server has ended, by {@linkcode RedisServer.close} or SHUTDOWN. */
+	get finished(): Promise<void>;
+	/**
+	 * Ends the server and all connections, as Redis does on SIGTERM: where there are save points it writes a
+	 * snapshot first, and the append-only file is synced.
+	 *
+	 * @throws {RedisServerError} `ERR_SAVE` when that fails. The server goes on running then; `{ force: true }` ends
+	 * it all the same.
+	 *
+	 * @example
+	 * ```ts
+	 * import { RedisServer } from "@groundwork/std/servers/redis";
+	 *
+	 * const server = await RedisServer.start({ port: 0 });
+	 * await server.close({ save: false });
+	 * ```
+	 */
+	close(options?: RedisCloseOptions): Promise<void>;
+	/**
+	 * Ends the server as the parameters `shutdown-on-sigint` and `shutdown-on-sigterm` say; for programs that
+	 * listen to signals.
+	 *
+	 * @throws {RedisServerError} Like {@linkcode RedisServer.close}.
+	 */
+	closeOnSignal(signal: "SIGINT" | "SIGTERM"): Promise<void>;
+	/** Same as {@linkcode RedisServer.close}; when the data cannot be saved, the server ends and this rejects. */
+	[Symbol.asyncDispose](): Promise<void>;
 }
 export {};

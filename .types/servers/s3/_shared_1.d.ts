@@ -6,8 +6,8 @@ export interface S3Stats {
 	/** Those of them that got a status of 400 or more. */
 	errors: number;
 }
-import type { Log } from "../../_internal/_shared_1.d.ts";
-import type { Clock } from "../../_internal/_shared_1.d.ts";
+import { Log } from "../../_internal/_shared_1.d.ts";
+import { Clock } from "../../_internal/_shared_1.d.ts";
 /** Bounds on what an S3 server accepts. */
 export interface S3Limits {
 	/** An object or a part that is sent in one request, in bytes. @default {5368709120} */
@@ -50,8 +50,8 @@ export interface S3Options {
 	/** The clock that dates objects, and by which they, presigned URLs and forms expire. */
 	clock?: Clock | undefined;
 }
-import type { TlsFiles } from "../../_internal/_shared_1.d.ts";
-import type { TlsOptions } from "../../web/server/mod.d.ts";
+import { TlsFiles } from "../../_internal/_shared_1.d.ts";
+import { TlsOptions } from "../../web/_shared_1.d.ts";
 /** Options of {@linkcode S3Server.start}. */
 export interface S3ServerOptions extends S3Options {
 	/** The data folder, which is created if it is missing. Default: in memory. */
