@@ -47,7 +47,14 @@ export function pathFromRoot(path: string): string {
 }
 
 /** Folders whose files are generated, or not the project's own. */
-const SKIPPED: ReadonlySet<string> = new Set([".git", ".soak", ".suites", TYPES_FOLDER, "node_modules", "dist"]);
+const SKIPPED: ReadonlySet<string> = new Set([
+  ".git",
+  ".soak",
+  ".suites",
+  TYPES_FOLDER,
+  "node_modules",
+  "dist",
+]);
 
 /** Every file of the tree by its path from the root, sorted; `.git` and installed packages left out. */
 export function listFiles(folder = ROOT): string[] {

@@ -42,7 +42,9 @@ interface Side {
 async function createSide(name: string, program: Program, config: object): Promise<Side> {
   const folder = Deno.makeTempDirSync({ dir: temporary.path });
   const files = { ...program, "deno.json": JSON.stringify(config) };
-  for (const [path, text] of Object.entries(files)) Deno.writeTextFileSync(join(folder, path), text);
+  for (const [path, text] of Object.entries(files)) {
+    Deno.writeTextFileSync(join(folder, path), text);
+  }
 
   await run(folder, [Deno.execPath(), "cache", "app.ts"], env);
   return { name, folder, cold: [], edited: [] };

@@ -349,9 +349,9 @@ export class RouteGroup<
    * @throws {TypeError} If the prefix is malformed, or the child is not an `App`.
    * @throws {RoutePatternError} If one of its routes conflicts with an earlier one.
    */
-  route<Inner extends string, Child>(
+  route<Inner extends string, Child extends Joinable<Child, `${Prefix}${Inner}`>>(
     prefix: Inner,
-    child: Child & Joinable<Child, `${Prefix}${Inner}`>,
+    child: Child,
   ): this & JoinedRoutes<Child, Inner extends "/" ? Prefix : `${Prefix}${Inner}`> {
     if (prefix !== "/") checkPrefix(prefix);
     const table = tables.get(child);

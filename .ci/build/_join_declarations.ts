@@ -84,7 +84,11 @@ function addTo(groups: Group[], path: string, origins: Map<string, string>): voi
   for (const [name, origin] of origins) group.origins.set(name, origin);
 }
 
-function groupsOf(files: ReadonlyMap<string, string>, entries: readonly string[], { wholeFolders }: JoinOptions): Group[] {
+function groupsOf(
+  files: ReadonlyMap<string, string>,
+  entries: readonly string[],
+  { wholeFolders }: JoinOptions,
+): Group[] {
   const apart = new Set(entries);
   for (const [path, text] of files) {
     if (OTHER_LINK.test(text.replaceAll(IMPORT, ""))) apart.add(path);

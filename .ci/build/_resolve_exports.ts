@@ -107,7 +107,9 @@ class Resolver {
 
   #findImport(path: string, local: string): { name: string; specifier: string } | undefined {
     for (const [, name, alias, specifier] of this.#files.get(path)!.matchAll(IMPORT)) {
-      if ((alias ?? ` as ${name}`) === ` as ${local}`) return { name: name!, specifier: specifier! };
+      if ((alias ?? ` as ${name}`) === ` as ${local}`) {
+        return { name: name!, specifier: specifier! };
+      }
     }
   }
 }
@@ -127,10 +129,14 @@ export function resolveExports(
 ): Map<string, string> {
   const whole = new Set(entries);
   for (const [path, text] of files) {
-    for (const [, specifier] of text.matchAll(NAMESPACE)) whole.add(join(dirname(path), specifier!));
+    for (const [, specifier] of text.matchAll(NAMESPACE)) {
+      whole.add(join(dirname(path), specifier!));
+    }
   }
 
   const resolver = new Resolver(files);
-  const resolved = new Map([...files.keys()].map((path) => [path, resolver.rewrite(path, whole.has(path))]));
+  const resolved = new Map(
+    [...files.keys()].map((path) => [path, resolver.rewrite(path, whole.has(path))]),
+  );
   return pruneDeclarations(entries, (path) => resolved.get(path)!);
 }

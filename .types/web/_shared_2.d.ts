@@ -752,7 +752,7 @@ export declare class RouteGroup<Prefix extends string = "", Variables extends ob
 	 * @throws {TypeError} If the prefix is malformed, or the child is not an `App`.
 	 * @throws {RoutePatternError} If one of its routes conflicts with an earlier one.
 	 */
-	route<Inner extends string, Child>(prefix: Inner, child: Child & Joinable<Child, `${Prefix}${Inner}`>): this & JoinedRoutes<Child, Inner extends "/" ? Prefix : `${Prefix}${Inner}`>;
+	route<Inner extends string, Child extends Joinable<Child, `${Prefix}${Inner}`>>(prefix: Inner, child: Child): this & JoinedRoutes<Child, Inner extends "/" ? Prefix : `${Prefix}${Inner}`>;
 	/**
 	 * Hands all requests below a prefix to another application or fetch handler, which sees their paths
 	 * without the prefix. The middleware of this one runs around it, but they share no variables,
@@ -868,6 +868,7 @@ export type PathParams<Pattern extends string> = string extends Pattern ? Record
  * @category Routing
  */
 export type JoinedPathParams<Prefix extends string, Pattern extends string> = string extends Prefix ? PathParams<string> : string extends Pattern ? PathParams<string> : Flat<PathParams<Prefix> & PathParams<Pattern>>;
+import { Resolved } from "./_shared_1.d.ts";
 /**
  * The type of a route, remembered so that a {@linkcode client} knows it: `GET /users/:id` and
  * what goes in and comes out. Nothing of it exists at run time.
@@ -912,7 +913,7 @@ export type JoinedPattern<Prefix extends string, Pattern extends string> = Patte
  *
  * @category Routing
  */
-export type WithRoute<Self, Method extends string, Prefix extends string, Pattern extends string, Input, Result> = string extends Pattern ? Self : Self & RouteRecord<`${Method} ${JoinedPattern<Prefix, Pattern>}`, Input, Awaited<Result>, JoinedPattern<Prefix, Pattern>>;
+export type WithRoute<Self, Method extends string, Prefix extends string, Pattern extends string, Input, Result> = string extends Pattern ? Self : Self & RouteRecord<`${Method} ${JoinedPattern<Prefix, Pattern>}`, Input, Resolved<Result>, JoinedPattern<Prefix, Pattern>>;
 /**
  * The prefix that an application was written for.
  *
@@ -1271,7 +1272,7 @@ export declare class ValidationError extends HttpError {
  */
 export declare function validate<const Validators extends RouteDescription & FormOptions & {
 	readonly responses?: undefined;
-}, PathParameters = any, Variables extends object = any, Result extends Response | Promise<Response> = Response | Promise<Response>>(validators: Validators, handler: (context: Context<PathParameters, Variables>, valid: ValidInput<Validators>) => Result): ValidatedHandler<PathParameters, Variables, ClientInput<Validators>, Awaited<Result>>;
+}, PathParameters = any, Variables extends object = any, Result extends Response | Promise<Response> = Response | Promise<Response>>(validators: Validators, handler: (context: Context<PathParameters, Variables>, valid: ValidInput<Validators>) => Result): ValidatedHandler<PathParameters, Variables, ClientInput<Validators>, Resolved<Result>>;
 /** Makes a handler for valid requests, which the type checker holds to the declared `responses`. */
 export declare function validate<const Validators extends RouteDescription & FormOptions & {
 	readonly responses: ResponseSchemas;

@@ -1,4 +1,5 @@
 import type { Context, Middleware } from "../context.ts";
+import type { Resolved } from "../response/types.ts";
 import type { JoinedPathParams, PathParams } from "./path_params.ts";
 
 /**
@@ -61,7 +62,7 @@ export type WithRoute<
     & RouteRecord<
       `${Method} ${JoinedPattern<Prefix, Pattern>}`,
       Input,
-      Awaited<Result>,
+      Resolved<Result>,
       JoinedPattern<Prefix, Pattern>
     >;
 

@@ -11,7 +11,7 @@ import {
 import { toBodyError } from "../request/body_error.ts";
 import { jsonSchemaOf } from "./json_schema_of.ts";
 import type { Context, RouteHandler, StatusResponse } from "../context.ts";
-import type { JsonResponse } from "../response/types.ts";
+import type { JsonResponse, Resolved } from "../response/types.ts";
 import { HttpError } from "../http_error.ts";
 import { DeclaredResponses } from "./_responses.ts";
 import { FieldReader, type ReadFields } from "../forms/field_reader.ts";
@@ -413,7 +413,7 @@ export function validate<
 >(
   validators: Validators,
   handler: (context: Context<PathParameters, Variables>, valid: ValidInput<Validators>) => Result,
-): ValidatedHandler<PathParameters, Variables, ClientInput<Validators>, Awaited<Result>>;
+): ValidatedHandler<PathParameters, Variables, ClientInput<Validators>, Resolved<Result>>;
 /** Makes a handler for valid requests, which the type checker holds to the declared `responses`. */
 export function validate<
   const Validators extends RouteDescription & FormOptions & { readonly responses: ResponseSchemas },
