@@ -9,14 +9,14 @@
 import { assertEquals } from "@std/assert";
 import { dirname, join } from "@std/path/posix";
 import { existsSync, rmSync } from "node:fs";
-import { listFiles, readConfig, ROOT, TYPES_FOLDER } from "../_project.ts";
+import { listFiles, listPublished, readConfig, ROOT, TYPES_FOLDER } from "../_project.ts";
 import { createEmitter, readGlobals, withTabs } from "./_emit_declarations.ts";
 import { joinDeclarations, SPECIFIER } from "./_join_declarations.ts";
 import { exportsOf, moduleDocOf } from "./_jsr_entries.ts";
 import { pruneDeclarations } from "./_prune_declarations.ts";
 import { resolveExports } from "./_resolve_exports.ts";
 import { parse } from "./_syntax.ts";
-import { writeFile } from "./compile.ts";
+import { cached, writeFile } from "./compile.ts";
 import { relativeSpecifier } from "./rewrite.ts";
 
 /** The text of each file by its path. */
@@ -84,10 +84,8 @@ function writeConfig(entries: string[]): string {
   return read("deno.json").replace(EXPORTS, json.replaceAll("\n", "\n  "));
 }
 
-async function generate(): Promise<Files> {
-  const exported = new Set(Object.values(readConfig().exports).map((path) => join(path)));
-  const entries = [...exported].filter((path) => !isProgram(path));
-  const pruned = pruneDeclarations(entries, createEmitter(entries, await readGlobals()));
+function generate(entries: string[], globals: string): Files {
+  const pruned = pruneDeclarations(entries, createEmitter(entries, globals));
   const resolved = resolveExports(pruned, entries);
   for (const entry of entries) {
     const doc = moduleDocOf(parse(entry, read(entry)));
@@ -95,7 +93,7 @@ async function generate(): Promise<Files> {
   }
   const declarations = joinByUnit(resolved, entries);
 
-  const files = new Map([["deno.json", writeConfig(entries)]]);
+  const files = new Map<string, string>();
   for (const [path, text] of moveFiles(declarations, declarationsPathOf)) {
     files.set(path, HEADER + withTabs(text));
   }
@@ -107,6 +105,22 @@ async function generate(): Promise<Files> {
   return files;
 }
 
+/** Returns the files as they should be. The compiler reads the whole source, so its result is cached. */
+async function readExpected(): Promise<Files> {
+  const exported = new Set(Object.values(readConfig().exports).map((path) => join(path)));
+  const entries = [...exported].filter((path) => !isProgram(path));
+  const globals = await readGlobals();
+
+  const sources = [...listPublished(), ...listFiles(import.meta.dirname)]
+    .filter((path) => path.endsWith(".ts"))
+    .flatMap((path) => [path, read(path)]);
+  const json = cached(
+    ["linked types", globals, ...entries, ...sources],
+    () => JSON.stringify([...generate(entries, globals)]),
+  );
+  return new Map([["deno.json", writeConfig(entries)], ...JSON.parse(json)]);
+}
+
 /** Lists the files that are missing, different, or left over. */
 function findStale(files: Files): string[] {
   const differs = (path: string) => !existsSync(join(ROOT, path)) || read(path) !== files.get(path);
@@ -114,7 +128,7 @@ function findStale(files: Files): string[] {
 }
 
 if (import.meta.main) {
-  const files = await generate();
+  const files = await readExpected();
   if (Deno.args.includes("--check")) {
     const stale = findStale(files);
     if (stale.length > 0) console.error(`Run \`deno task types\` to update ${stale.join(", ")}`);
