@@ -29,11 +29,16 @@ export const TYPES_FOLDER = ".types";
 
 const GENERATED_ENTRY = /^\.\/\.types\/(?<stem>.+)\.js$/;
 
-/** Returns `deno.json`, with the source file of each export in place of its generated entry point. */
+/** Returns `deno.json` without what `deno task types` adds, so that each export is a source file. */
 export function readConfig(): Config {
   const exports = Object.entries(config.exports)
     .map(([name, path]) => [name, path.replace(GENERATED_ENTRY, "./$<stem>.ts")]);
-  return { ...structuredClone(config), exports: Object.fromEntries(exports) };
+  const imports = Object.entries(config.imports).filter(([name]) => !name.startsWith(config.name));
+  return {
+    ...structuredClone(config),
+    exports: Object.fromEntries(exports),
+    imports: Object.fromEntries(imports),
+  };
 }
 
 /** The paths of the package's entry points. */
