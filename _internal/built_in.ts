@@ -7,11 +7,14 @@ interface BuiltIns {
   "node:child_process": typeof import("node:child_process");
   "node:cluster": { readonly isWorker: boolean };
   "node:crypto": typeof import("node:crypto");
+  "node:diagnostics_channel": typeof import("node:diagnostics_channel");
+  "node:dns": typeof import("node:dns");
   "node:dns/promises": typeof import("node:dns/promises");
   "node:events": typeof import("node:events");
   "node:fs": typeof import("node:fs");
   "node:net": typeof import("node:net");
   "node:os": typeof import("node:os");
+  "node:path": typeof import("node:path");
   "node:stream": typeof import("node:stream");
   "node:tls": typeof import("node:tls");
   "node:tty": typeof import("node:tty");

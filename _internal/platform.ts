@@ -4,8 +4,7 @@
  *
  * @module
  */
-import * as fs from "node:fs";
-import process from "node:process";
+import { requireBuiltIn } from "./built_in.ts";
 import { isIgnored } from "./cli/ignored_signals.ts";
 import { absolutePath, renamePatiently } from "./disk/file_names.ts";
 import { skipsSyncs } from "./disk/throwaway.ts";
@@ -20,6 +19,7 @@ export { absolutePath, isWindows };
  */
 export function syncFolder(path: string): void {
   if (skipsSyncs()) return;
+  const fs = requireBuiltIn("node:fs", "sync a folder");
   syncFolderWith(() => {
     const folder = fs.openSync(path, "r");
     try {
@@ -32,12 +32,14 @@ export function syncFolder(path: string): void {
 
 /** Renames a file over one that may exist; see {@linkcode renamePatiently}. */
 export function replaceFile(from: string, to: string): void {
+  const fs = requireBuiltIn("node:fs", "replace a file");
   renamePatiently(() => fs.renameSync(from, to));
 }
 
 /** The user's home folder: `HOME`, or `USERPROFILE`, which Windows' own shells set alone. */
 export function homeFolder(): string | undefined {
-  return process.env["HOME"] || process.env["USERPROFILE"] || undefined;
+  const { env } = globalThis.process;
+  return env["HOME"] || env["USERPROFILE"] || undefined;
 }
 
 /** What comes within this time is the same signal by another way: the terminal's, and a parent's. */
@@ -62,6 +64,7 @@ export function onStopSignal(
   stop: (signal: string) => void,
   { stopNow, reload }: SignalActions = {},
 ): Disposable {
+  const { process } = globalThis;
   let stoppedAtMs: number | undefined;
   const ask = (signal: string): void => {
     if (stoppedAtMs === undefined) {

@@ -16,6 +16,7 @@ export interface Chunk {
 /** Modules that `package.json`, a filter of stack traces or they themselves know by their paths. */
 const OWN_FILE = [
   `${NODE_FOLDER}/deno.js`,
+  `${NODE_FOLDER}/deno_files.js`,
   `${NODE_FOLDER}/module_url.js`,
   "rpc/concurrency/_call_site.js",
   "rpc/concurrency/_leak_sources.js",
@@ -24,6 +25,8 @@ const OWN_FILE = [
 const OWN = "own:";
 /** The leak check tells these folders' frames from others by the paths of their files. */
 const OWN_FOLDER = /^(?:rpc\/concurrency|_internal\/sync)\//;
+/** Modules that may change others as they load. `package.json` tells bundlers so by these folders. */
+const WITH_EFFECTS = /^(?:cloud|servers)\//;
 /** Small modules that are nearly always loaded together: 20 files take Node.js 15 ms. */
 const DEFINITIONS = /^\/cloud\/services\/(?:\w+\/definition|catalog)\.js$/;
 /** A program uses all of such a chunk or none, so marks for its bundler would only be weight. */
@@ -77,9 +80,11 @@ function fromMemory(scripts: ReadonlyMap<string, string>, entries: Iterable<stri
 /** Names a shared chunk after its largest module, so that a stack trace names the system. */
 function chunkName(moduleIds: string[], scripts: ReadonlyMap<string, string>): string {
   const paths = moduleIds.map((id) => id.slice(1)).filter((path) => scripts.has(path));
-  const marked = paths.filter((path) => OWN_FOLDER.test(path));
+  const candidates = [OWN_FOLDER, WITH_EFFECTS]
+    .map((folder) => paths.filter((path) => folder.test(path)))
+    .find((marked) => marked.length > 0) ?? paths;
   // deno-lint-ignore groundwork/paths -- the chunk of the bundler's own helpers has no source
-  const [largest = "_internal/bundler.js"] = (marked.length > 0 ? marked : paths)
+  const [largest = "_internal/bundler.js"] = candidates
     .sort((one, other) => scripts.get(other)!.length - scripts.get(one)!.length);
   // For each import of a `.js` file, Node.js 24 parses all `exports` of `package.json` again.
   return largest.replace(/js$/, "chunk.mjs");

@@ -40,6 +40,15 @@ const BUILD_DIGITS = 8;
 const NOT_BUILT = "./.ci/from_git/not_built";
 const PACKAGE_JSON = join(ROOT, "package.json");
 
+/**
+ * The files that a user's bundler keeps although the program uses none of their exports. The rest
+ * are the chunks of the libraries and of `@std`, which change only their own classes as they load.
+ */
+const WITH_SIDE_EFFECTS = [
+  ...["**/*.js", "**/*.cjs"],
+  ...[`${NODE_FOLDER}/features.*`, "cloud/**", "servers/**"],
+].map((pattern) => `./dist/${pattern}`);
+
 /** The holders of the code in `_std/`, all of which is under the MIT license. */
 const STD_COPYRIGHTS = [
   "Copyright 2018-2026 the Deno authors (the Deno Standard Library)",
@@ -96,9 +105,11 @@ function describeBuild(): Record<string, unknown> {
   return {
     ...JSON.parse(Deno.readTextFileSync(PACKAGE_JSON)),
     version: config.version,
-    browser: {
-      [compiled(`${NODE_FOLDER}/deno.ts`) + ".js"]: compiled(`${NODE_FOLDER}/browser.ts`) + ".js",
-    },
+    browser: Object.fromEntries(["deno", "deno_files"].map((name) => [
+      `./dist/${NODE_FOLDER}/${name}.js`,
+      `./dist/${NODE_FOLDER}/browser.js`,
+    ])),
+    sideEffects: WITH_SIDE_EFFECTS,
     exports: packageExports(),
     types: `${compiled(config.exports["."]!)}.d.cts`,
     typesVersions: { "*": Object.fromEntries(types) },
@@ -107,7 +118,7 @@ function describeBuild(): Record<string, unknown> {
 
 /** `package.json` as the clone has it, whose exports say that nothing is built. */
 function packageText(): string {
-  const { browser: _1, types: _2, typesVersions: _3, ...description } = describeBuild();
+  const { browser: _1, sideEffects: _2, types: _3, typesVersions: _4, ...description } = describeBuild();
   const notBuilt = { require: `${NOT_BUILT}.cjs`, default: `${NOT_BUILT}.mjs` };
   return `${
     JSON.stringify({ ...description, exports: { ".": notBuilt, "./*": notBuilt } }, null, 2)

@@ -46,6 +46,13 @@ const GLOBALS: ReadonlyMap<string, string> = new Map([
   ["Worker", "worker"],
 ]);
 
+/** Members of `Deno` for which `deno_files.ts` is enough. Node.js has no `upgradeWebSocket()` at all. */
+const FILE_MEMBERS: ReadonlySet<string> = new Set([
+  ...["errors", "SeekMode", "upgradeWebSocket"],
+  ...["lstat", "open", "readDir", "readFile", "readTextFile", "realPath", "remove", "rename", "stat"]
+    .flatMap((name) => [name, `${name}Sync`]),
+]);
+
 /** Calls that never return an iterator. */
 const MAKES_ARRAY =
   /^(?:(?:Object\.(?:keys|values|entries)|Array\.from)$|\w*\.(?:split|slice|sort|toSorted)$)/;
@@ -91,6 +98,16 @@ export function freeNames(file: ts.SourceFile): Set<string> {
     if (role !== "other") (role === "use" ? used : declared).add(node.text);
   })(file);
   return used.difference(declared);
+}
+
+/** Tells whether code needs more of `Deno` than its file calls. */
+function needsWholeDeno(node: ts.Node): boolean {
+  if (!ts.isIdentifier(node)) return ts.forEachChild(node, needsWholeDeno) ?? false;
+  if (node.text !== "Deno" || roleOf(node) !== "use") return false;
+
+  const { parent } = node;
+  if (ts.isTypeOfExpression(parent)) return false;
+  return !ts.isPropertyAccessExpression(parent) || !FILE_MEMBERS.has(parent.name.text);
 }
 
 /** Parses compiled code. */
@@ -174,9 +191,9 @@ export function redirectBuiltIns(code: string, path: string): string {
     imports.push(`import { ${names} } from "${folder}/features.js";\n`);
   }
   for (const name of isStandIn ? [] : free) {
-    if (GLOBALS.has(name)) {
-      imports.push(`import { ${name} } from "${folder}/${GLOBALS.get(name)}.js";\n`);
-    }
+    const usesOnlyFiles = name === "Deno" && !metas.has("main") && !needsWholeDeno(file);
+    const supplier = usesOnlyFiles ? "deno_files" : GLOBALS.get(name);
+    if (supplier !== undefined) imports.push(`import { ${name} } from "${folder}/${supplier}.js";\n`);
   }
   let position = /^#!.*\n/.exec(code)?.[0].length ?? 0;
   const parts = [code.slice(0, position), ...imports];

@@ -1,5 +1,5 @@
 /** Naming and renaming files on every system, without importing a `node:` module. */
-import { resolve } from "@std/path";
+import { resolve } from "./paths.ts";
 import { isWindows } from "../platform_rules.ts";
 
 /**

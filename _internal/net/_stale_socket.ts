@@ -1,6 +1,4 @@
 /** The file of a Unix socket outlives a server that was killed, and keeps the next from starting. */
-import { lstatSync, rmSync } from "node:fs";
-import { connect } from "node:net";
 import { requireBuiltIn } from "../built_in.ts";
 
 const PROBE_TIMEOUT_MS = 10_000;
@@ -16,7 +14,12 @@ const report = (error) => {
 };
 socket.once("connect", report).once("error", report);`;
 
+function removeFile(path: string): void {
+  requireBuiltIn("node:fs", "remove a socket").rmSync(path, { force: true });
+}
+
 function isSocket(path: string): boolean {
+  const { lstatSync } = requireBuiltIn("node:fs", "probe a socket");
   try {
     return lstatSync(path).isSocket();
   } catch {
@@ -28,12 +31,12 @@ function isSocket(path: string): boolean {
 /** Removes a socket's file if nobody listens on it. Any other kind of file stays. */
 export async function removeStaleSocket(path: string): Promise<void> {
   if (!isSocket(path)) return;
-  const socket = connect(path);
+  const socket = requireBuiltIn("node:net", "probe a socket").connect(path);
   const error = await new Promise<{ code?: string } | void>((resolve) =>
     socket.once("connect", resolve).once("error", resolve)
   );
   socket.destroy();
-  if (error?.code === "ECONNREFUSED") rmSync(path, { force: true });
+  if (error?.code === "ECONNREFUSED") removeFile(path);
 }
 
 /** Does the same without returning to the event loop. No runtime connects so: a thread does it. */
@@ -46,5 +49,5 @@ export function removeStaleSocketSync(path: string): void {
   worker.on("error", () => {});
   Atomics.wait(result, 0, 0, PROBE_TIMEOUT_MS);
   void worker.terminate();
-  if (result[0] === REFUSED) rmSync(path, { force: true });
+  if (result[0] === REFUSED) removeFile(path);
 }

@@ -1,7 +1,6 @@
 /** Binds a server of `node:net` before the call returns, as `Deno.listen()` does. */
-import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import dns from "node:dns";
-import { isIP, type Server } from "node:net";
+import type { Server } from "node:net";
+import { requireBuiltIn } from "../built_in.ts";
 import { isDeno } from "../runtime.ts";
 
 /** Node.js tells here why it cannot bind, before the `error` event. It does so from 20.16 on. */
@@ -11,10 +10,14 @@ const BACKLOG = 511;
 
 type Found = (error: null, ...result: unknown[]) => void;
 
+function familyOf(address: string): number {
+  return requireBuiltIn("node:net", "listen").isIP(address);
+}
+
 /** Stands for `dns.lookup()`, which answers only on the next tick, even for an address. */
 function lookUpAddress(address: string, ...rest: [Found] | [{ all?: boolean }, Found]): void {
   const found = rest.at(-1) as Found;
-  const family = isIP(address);
+  const family = familyOf(address);
   if (rest.length === 2 && rest[0].all) found(null, [{ address, family }]);
   else found(null, address, family);
 }
@@ -24,7 +27,7 @@ function bindOnDeno(server: Server, host: string, port: number): void {
   const binding = server as unknown as {
     _listen2(address: string, port: number, family: number, backlog: number): void;
   };
-  binding._listen2(host, port, isIP(host), BACKLOG);
+  binding._listen2(host, port, familyOf(host), BACKLOG);
 }
 
 /**
@@ -37,6 +40,8 @@ export function bindNow(
   server: Server,
   place: { host: string; port: number } | { path: string },
 ): void {
+  const dns = requireBuiltIn("node:dns", "listen");
+  const { subscribe, unsubscribe } = requireBuiltIn("node:diagnostics_channel", "listen");
   let failure: unknown;
   const record = (message: unknown): void => void (failure = (message as { error: unknown }).error);
   const { lookup } = dns;

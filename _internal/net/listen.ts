@@ -3,13 +3,11 @@
  * {@linkcode listenSync} for one that must be bound when its function returns, and
  * {@linkcode listenSockets} for one that upgrades connections to TLS later.
  */
-import { once } from "node:events";
-import { chmodSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer, type Socket } from "node:net";
-import { builtIn } from "../built_in.ts";
+import type { AddressInfo, Server, Socket } from "node:net";
+import { builtIn, requireBuiltIn } from "../built_in.ts";
 import { isDeno } from "../runtime.ts";
 import { messageOf } from "../message_of.ts";
-import { absolutePath } from "../platform.ts";
+import { absolutePath } from "../disk/file_names.ts";
 import { type Clock, sleep, systemClock } from "../time.ts";
 import { outsideTrace } from "../trace/tracer.ts";
 import { CertificateWatch, type Warn } from "./certificate_watch.ts";
@@ -69,6 +67,15 @@ export interface Listener {
   reloadCertificate(): Promise<void>;
   /** Stops accepting and drops unfinished handshakes. Resolves when the port is free. */
   close(): Promise<void>;
+}
+
+/** Makes a server of `node:net`, which most programs on Deno never load. */
+function createServer(options: { allowHalfOpen: boolean }): Server {
+  return requireBuiltIn("node:net", "listen").createServer(options);
+}
+
+function whenListening(server: Server): Promise<unknown> {
+  return requireBuiltIn("node:events", "listen").once(server, "listening");
 }
 
 /** A listener on `node:net`. */
@@ -139,7 +146,7 @@ abstract class BaseListener implements Listener {
     for (const drop of this.#handshakes) drop();
     this.#released = this.release();
     try {
-      if (this.#file !== undefined) rmSync(this.#file);
+      if (this.#file !== undefined) requireBuiltIn("node:fs", "remove a socket").rmSync(this.#file);
     } catch {
       // The runtime or somebody else has removed it.
     }
@@ -320,7 +327,7 @@ function clearTheWay(options: ListenOptions): Promise<void> | undefined {
 function withMode<Bound extends Listener>(listener: Bound, options: ListenOptions): Bound {
   const { path, mode } = options;
   try {
-    if (path !== undefined && mode !== undefined) chmodSync(path, mode);
+    if (path !== undefined && mode !== undefined) requireBuiltIn("node:fs", "listen").chmodSync(path, mode);
     return listener;
   } catch (error) {
     void listener.close();
@@ -392,7 +399,7 @@ export function listenInCluster(
   const listener = new NodeListener(server, acceptor, options, onSocket, { address, port });
 
   outsideTrace(() => server.listen({ host: address, port }));
-  const bound = once(server, "listening").catch((error) => Promise.reject(failure(options, error)));
+  const bound = whenListening(server).catch((error) => Promise.reject(failure(options, error)));
   return { listener, bound };
 }
 
@@ -446,7 +453,7 @@ export async function listenSockets(
   const address = path === undefined ? { host, port, reusePort: !!options.reusePort } : { path };
   try {
     if (path === undefined) requireNet(host, port);
-    await once(outsideTrace(() => server.listen(address)), "listening");
+    await whenListening(outsideTrace(() => server.listen(address)));
   } catch (error) {
     throw failure(options, error);
   }

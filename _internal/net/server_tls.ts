@@ -4,7 +4,7 @@ import { requireBuiltIn } from "../built_in.ts";
 import { messageOf } from "../message_of.ts";
 import { checkOptions, type CustomRule, either, type OptionPolicy } from "../options.ts";
 import { pemCertificates, pemPrivateKey } from "../pem.ts";
-import { absolutePath } from "../platform.ts";
+import { absolutePath } from "../disk/file_names.ts";
 import { decodeText } from "../decode_text.ts";
 import { PEM_TEXT, PEM_TEXTS } from "./pem_rules.ts";
 

@@ -1,49 +1,20 @@
 /**
  * What the modules use of `Deno`, for Node.js. The npm package imports this into each file whose
  * code names `Deno`: on Deno it is the real one, on Node.js it stands on the `node:` modules.
- * Those that few programs need are loaded at their first use, since every program loads this file.
+ * A file that only uses files gets `deno_files.ts` instead.
  */
-import { createRequire } from "node:module";
 import process from "node:process";
-import { loadBuiltInsWith } from "../built_in.ts";
-import { errors, translate } from "./errors.ts";
-import * as files from "./files.ts";
+import { isDeno } from "../runtime.ts";
+import { Deno as fileCalls } from "./deno_files.ts";
 import { createHttpClient } from "./http_client.ts";
 import * as net from "./net.ts";
 import * as system from "./system.ts";
 
-type Call = (...args: unknown[]) => unknown;
+function completeDeno(): Record<string, unknown> {
+  if (isDeno()) return fileCalls;
 
-/** A call that throws the errors of Deno where Node.js throws its own. */
-function translated(call: Call): Call {
-  return (...args) => {
-    try {
-      return call(...args);
-    } catch (error) {
-      throw translate(error);
-    }
-  };
+  Object.assign(fileCalls, system, net, { createHttpClient });
+  return Object.defineProperty(fileCalls, "ppid", { enumerable: true, get: () => process.ppid });
 }
 
-function makeDeno(): Record<string, unknown> {
-  const deno: Record<string, unknown> = { ...system, ...net, createHttpClient, errors };
-  for (const [name, member] of Object.entries(files)) {
-    const isCall = typeof member === "function" && /^[a-z]/.test(name);
-    const call = isCall ? translated(member as Call) : member;
-    deno[name] = call;
-    // Each call with "Sync" in its name has a twin that returns a promise.
-    if (isCall && name.endsWith("Sync")) {
-      deno[name.slice(0, -4)] ??= (...args: unknown[]) =>
-        new Promise((resolve) => resolve((call as Call)(...args)));
-    }
-  }
-  return Object.defineProperty(deno, "ppid", { enumerable: true, get: () => process.ppid });
-}
-
-function findDeno(): Record<string, unknown> {
-  return (globalThis as { Deno?: Record<string, unknown> }).Deno ?? makeDeno();
-}
-
-if (process.getBuiltinModule === undefined) loadBuiltInsWith(createRequire(process.execPath));
-
-export const Deno: Record<string, unknown> = /* @__PURE__ */ findDeno();
+export const Deno: Record<string, unknown> = /* @__PURE__ */ completeDeno();

@@ -1,4 +1,4 @@
-import { resolve } from "node:path";
+import { resolve } from "../../_internal/disk/paths.ts";
 import { PEM_TEXT, PEM_TEXTS } from "../../_internal/net/pem_rules.ts";
 import {
   checkOptions,

@@ -1,5 +1,5 @@
 /** The HTTP/2 connections to one origin: another is opened when all streams of the others are taken. */
-import { abortable } from "@std/async";
+import { abortable } from "../../_internal/sync/abortable.ts";
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";

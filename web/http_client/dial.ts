@@ -1,6 +1,6 @@
 /** From a host name to a connection: resolve, check the addresses, dial one that was checked. */
-import { isIP } from "node:net";
-import { abortable } from "@std/async";
+import { isIp } from "../../_internal/net/is_ip.ts";
+import { abortable } from "../../_internal/sync/abortable.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
@@ -158,7 +158,7 @@ export class Connector {
     const { socketPath, checkAddress } = this.#options;
     if (socketPath !== undefined) return [socketPath];
     const { hostname, port } = this.#place;
-    const found = isIP(hostname) ? [hostname] : await this.#resolve(hostname);
+    const found = isIp(hostname) ? [hostname] : await this.#resolve(hostname);
     if (checkAddress === undefined) return found;
     const verdicts = await Promise.all(found.map((each) => checkAddress(each, hostname, port!)));
     const allowed = found.filter((_, index) => verdicts[index] === true);
@@ -170,7 +170,7 @@ export class Connector {
     const { resolve = resolveBySystem } = this.#options;
     try {
       // A name among the results would be resolved by the dialer, after the check.
-      const addresses = (await resolve(hostname)).filter((address) => isIP(address));
+      const addresses = (await resolve(hostname)).filter((address) => isIp(address));
       if (addresses.length === 0) throw new Error("the name has no address");
       return addresses.slice(0, MAX_ADDRESSES);
     } catch (error) {

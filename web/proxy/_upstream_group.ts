@@ -1,5 +1,5 @@
 /** The upstreams of a route, as their names resolve from time to time. */
-import { isIP } from "node:net";
+import { isIp } from "../../_internal/net/is_ip.ts";
 
 import { messageOf } from "../../_internal/message_of.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
@@ -15,7 +15,7 @@ const MAX_ADDRESSES = 256;
 
 /** `localhost` is one server, whichever of its addresses that listens on. */
 function hasName({ origin }: Target): boolean {
-  return origin.hostname !== "localhost" && !isIP(hostnameOf(origin));
+  return origin.hostname !== "localhost" && !isIp(hostnameOf(origin));
 }
 
 export class UpstreamGroup {

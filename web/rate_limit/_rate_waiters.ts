@@ -1,4 +1,4 @@
-import { abortable } from "@std/async";
+import { abortable } from "../../_internal/sync/abortable.ts";
 import { isWorkerd } from "../../_internal/runtime.ts";
 import { callerClock, sleep } from "../../_internal/time.ts";
 import { whole } from "../_options.ts";

@@ -1,4 +1,4 @@
-import { dirname, join } from "@std/path";
+import { dirname, join } from "../../_internal/disk/paths.ts";
 import { absolutePath, renamePatiently } from "../../_internal/disk/file_names.ts";
 
 /** Writes an upload to a file. One that breaks off neither leaves half a file nor destroys the old one. */

@@ -1,6 +1,6 @@
 /** The HTTP/3 listener beside a TLS port: its certificate, and its announcement in `Alt-Svc`. */
 import type { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
+import { isIp } from "../../_internal/net/is_ip.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { loadCertificates, type ServerTls } from "../../_internal/net/server_tls.ts";
 import type { Handler, QuicHost, QuicListener, QuicProtocol } from "../handler.ts";
@@ -77,7 +77,7 @@ export class QuicSide {
     if (isCovered === undefined) {
       const name = host.replace(/:\d*$/, "").replace(/^\[(.*)\]$/, "$1");
       const leaf = this.#leaf;
-      isCovered = (isIP(name) ? leaf?.checkIP(name) : leaf?.checkHost(name)) !== undefined;
+      isCovered = (isIp(name) ? leaf?.checkIP(name) : leaf?.checkHost(name)) !== undefined;
       if (this.#covers.size >= MAX_KNOWN_HOSTS) this.#covers.clear();
       this.#covers.set(host, isCovered);
     }

@@ -1,5 +1,5 @@
 /** From the path of a request to names on disk, and whether a file is asked for by its own name. */
-import { basename, join, SEPARATOR } from "@std/path";
+import { basename, join, separator } from "../../_internal/disk/paths.ts";
 import { unawaited } from "../failures/callbacks.ts";
 
 const MAX_PATH_SEGMENTS = 256;
@@ -50,7 +50,7 @@ export function splitPath(pathname: string, dotfiles: DotfileRule): string[] | 4
 /** Whether a real path is the root or below it. */
 export function isInside(path: string, root: string): boolean {
   return path === root ||
-    path.startsWith(root.endsWith(SEPARATOR) ? root : root + SEPARATOR);
+    path.startsWith(root.endsWith(separator()) ? root : root + separator());
 }
 
 /**

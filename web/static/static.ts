@@ -7,11 +7,11 @@
  *
  * @module
  */
-import { fromFileUrl, join } from "@std/path";
+import { join } from "../../_internal/disk/paths.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { FILE_RULES } from "./_file_rules.ts";
-import { absolutePath } from "../../_internal/platform.ts";
+import { absolutePath } from "../../_internal/disk/file_names.ts";
 import { dropBody } from "../request/headers.ts";
 import { encodeLocation, pathOf } from "../routing/path.ts";
 import { markReadsRest, restOf } from "../routing/wildcard_path.ts";
@@ -160,8 +160,8 @@ export interface StaticHandler {
  */
 export function staticFiles(options: StaticFilesOptions): StaticHandler {
   options = checkOptions("staticFiles()", options, RULES, POLICY);
-  const root = options.root instanceof URL ? fromFileUrl(options.root) : options.root;
-  if (typeof root !== "string" || root === "") {
+  const { root } = options;
+  if (!(root instanceof URL) && (typeof root !== "string" || root === "")) {
     throw new TypeError("Cannot serve files: the root is missing or empty");
   }
   return handlerBelow("", new Folder(absolutePath(root), options), options);
