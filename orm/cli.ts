@@ -19,10 +19,15 @@ import { modelNotes } from "./adoption/model_notes.ts";
 import { type JobFilter, JobQueue, type JobRecord, type JobState } from "./jobs.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import {
-  adoptDatabase,
   allowUnguarded,
   type Database,
   DatabaseError,
+  open,
+  TABLE,
+  type TableBase,
+} from "./mod.ts";
+import {
+  adoptDatabase,
   findBranches,
   generateMigration,
   introspect,
@@ -33,13 +38,10 @@ import {
   type MigrationBranches,
   migrationStatus,
   modelSource,
-  open,
   pushSchema,
-  TABLE,
-  type TableBase,
   type TrialOptions,
   writeMigration,
-} from "./mod.ts";
+} from "./migrations/mod.ts";
 import { Shell } from "./shell.ts";
 import type { ValueKind } from "./values/value_kind.ts";
 import {

@@ -7,7 +7,8 @@
  * - {@linkcode open} takes a URL, and returns a database to select from, insert into and update.
  * - {@linkcode eq} and the other operators make conditions.
  * - {@linkcode Schema} reads rows with their relations.
- * - {@linkcode migrateUp} applies migrations.
+ *
+ * Migrations are in `@groundwork/std/orm/migrations`.
  *
  * Builders are immutable. A change runs at `run()`, and a select at `find()`, `first()`, `count()`
  * or `stream()`. Values are always parameters. One program gives the same results on both databases.
@@ -169,41 +170,6 @@ export {
   type WindowOptions,
 } from "./expressions.ts";
 export { type ConflictOptions, excluded, Insert } from "./insert.ts";
-export {
-  findBranches,
-  mergeMigrations,
-  type MigrationBranches,
-  type MigrationConflict,
-} from "./migrations/merge/branches.ts";
-export {
-  checkSchema,
-  describeMigrations,
-  describeModels,
-  diffSchemas,
-  introspect,
-  type IntrospectOptions,
-} from "./migrations/schema/introspect.ts";
-export { modelSource, type ModelSourceOptions } from "./migrations/schema/model_source.ts";
-export { adoptDatabase, type AdoptOptions } from "./migrations/apply/adopt.ts";
-export { generateMigration } from "./migrations/generate/generate.ts";
-export { pushSchema } from "./migrations/apply/push.ts";
-export type {
-  GenerateOptions,
-  MigrateDownOptions,
-  MigrateOptions,
-  MigrateUpOptions,
-  TrialOptions,
-} from "./migrations/options.ts";
-export {
-  migrateDown,
-  migrateUp,
-  migrateUpWithoutEngine,
-  type MigrationStatus,
-  migrationStatus,
-} from "./migrations/apply/migrate.ts";
-export type { Migration } from "./migrations/migration.ts";
-export { migrationText } from "./migrations/schema_diff.ts";
-export { readMigrations, writeMigration } from "./migrations/migration_files.ts";
 export { model, type ModelClass } from "./model.ts";
 export { open, type OpenOptions } from "./open.ts";
 export type { Page, PageOptions } from "./paging/page.ts";
@@ -282,17 +248,6 @@ export {
   value,
 } from "./sql.ts";
 export { sql } from "./sqlite/sql_template.ts";
-export type {
-  ColumnDescription,
-  ConstraintDescription,
-  GrantDescription,
-  OtherDescription,
-  ReferenceDescription,
-  Renames,
-  SchemaDescription,
-  SchemaDiff,
-  TableDescription,
-} from "./ddl/schema_description.ts";
 export {
   type DatabaseOptions,
   type LogEntry,

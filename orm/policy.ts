@@ -83,7 +83,8 @@ function resolve(name: string, given: PolicyCondition): Sql {
  * @example
  * ```ts
  * import { assertStringIncludes } from "@std/assert";
- * import { matchesSetting, open, policy, pushSchema, table, text } from "@groundwork/std/orm";
+ * import { matchesSetting, open, policy, table, text } from "@groundwork/std/orm";
+ * import { pushSchema } from "@groundwork/std/orm/migrations";
  *
  * const tickets = table("tickets", { tenant: text().notNull() }, (t) => ({
  *   policies: [policy("own", { using: matchesSetting(t.tenant, "app.tenant") })],

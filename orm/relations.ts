@@ -100,15 +100,8 @@ export function many<const To extends string>(
  *
  * @example
  * ```ts
- * import {
- *   integer,
- *   manyThrough,
- *   memory,
- *   pushSchema,
- *   Schema,
- *   table,
- *   text,
- * } from "@groundwork/std/orm";
+ * import { integer, manyThrough, memory, Schema, table, text } from "@groundwork/std/orm";
+ * import { pushSchema } from "@groundwork/std/orm/migrations";
  * import { assertEquals } from "@std/assert";
  *
  * const posts = table("posts", { id: integer().primaryKey() });

@@ -118,7 +118,8 @@ function describeBuild(): Record<string, unknown> {
 
 /** `package.json` as the clone has it, whose exports say that nothing is built. */
 function packageText(): string {
-  const { browser: _1, sideEffects: _2, types: _3, typesVersions: _4, ...description } = describeBuild();
+  const { browser: _1, sideEffects: _2, types: _3, typesVersions: _4, ...description } =
+    describeBuild();
   const notBuilt = { require: `${NOT_BUILT}.cjs`, default: `${NOT_BUILT}.mjs` };
   return `${
     JSON.stringify({ ...description, exports: { ".": notBuilt, "./*": notBuilt } }, null, 2)

@@ -49,7 +49,17 @@ const GLOBALS: ReadonlyMap<string, string> = new Map([
 /** Members of `Deno` for which `deno_files.ts` is enough. Node.js has no `upgradeWebSocket()` at all. */
 const FILE_MEMBERS: ReadonlySet<string> = new Set([
   ...["errors", "SeekMode", "upgradeWebSocket"],
-  ...["lstat", "open", "readDir", "readFile", "readTextFile", "realPath", "remove", "rename", "stat"]
+  ...[
+    "lstat",
+    "open",
+    "readDir",
+    "readFile",
+    "readTextFile",
+    "realPath",
+    "remove",
+    "rename",
+    "stat",
+  ]
     .flatMap((name) => [name, `${name}Sync`]),
 ]);
 
@@ -193,7 +203,9 @@ export function redirectBuiltIns(code: string, path: string): string {
   for (const name of isStandIn ? [] : free) {
     const usesOnlyFiles = name === "Deno" && !metas.has("main") && !needsWholeDeno(file);
     const supplier = usesOnlyFiles ? "deno_files" : GLOBALS.get(name);
-    if (supplier !== undefined) imports.push(`import { ${name} } from "${folder}/${supplier}.js";\n`);
+    if (supplier !== undefined) {
+      imports.push(`import { ${name} } from "${folder}/${supplier}.js";\n`);
+    }
   }
   let position = /^#!.*\n/.exec(code)?.[0].length ?? 0;
   const parts = [code.slice(0, position), ...imports];

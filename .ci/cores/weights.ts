@@ -29,13 +29,13 @@ export const PROGRAMS = {
   },
   "`migrateUp()` on PostgreSQL": {
     sizeBytes: 558_182,
-    code: `import { migrateUp } from "@groundwork/std/orm";
+    code: `import { migrateUp } from "@groundwork/std/orm/migrations";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUp(postgres(url), migrations);`,
   },
   "`migrateUpWithoutEngine()`": {
     sizeBytes: 513_839,
-    code: `import { migrateUpWithoutEngine } from "@groundwork/std/orm";
+    code: `import { migrateUpWithoutEngine } from "@groundwork/std/orm/migrations";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUpWithoutEngine(postgres(url), migrations);`,
   },

@@ -55,7 +55,8 @@ const engineProgram = (orm: string): string => `
   console.log(await db.query(sql\`SELECT 1 + 1 AS sum\`));`;
 
 const MIGRATION = `
-  import { migrateUp, open, sql } from "jsr:@groundwork/std/orm";
+  import { open, sql } from "jsr:@groundwork/std/orm";
+  import { migrateUp } from "jsr:@groundwork/std/orm/migrations";
   await using db = open("sqlite::memory:");
   await migrateUp(db, [{ name: "0001_t", up: "CREATE TABLE t (n INTEGER);", down: "DROP TABLE t;" }]);
   console.log(await db.query(sql\`SELECT count(*) + 2 AS sum FROM t\`));`;

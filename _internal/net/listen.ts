@@ -327,7 +327,9 @@ function clearTheWay(options: ListenOptions): Promise<void> | undefined {
 function withMode<Bound extends Listener>(listener: Bound, options: ListenOptions): Bound {
   const { path, mode } = options;
   try {
-    if (path !== undefined && mode !== undefined) requireBuiltIn("node:fs", "listen").chmodSync(path, mode);
+    if (path !== undefined && mode !== undefined) {
+      requireBuiltIn("node:fs", "listen").chmodSync(path, mode);
+    }
     return listener;
   } catch (error) {
     void listener.close();

@@ -2,6 +2,15 @@
 /** An application that has adopted its database, and goes on by editing its models' source. */
 import { assert } from "@std/assert";
 import * as orm from "../mod.ts";
+import {
+  adoptDatabase,
+  checkSchema,
+  generateMigration,
+  introspect,
+  migrateDown,
+  migrateUp,
+  modelSource,
+} from "../migrations/mod.ts";
 
 /** Evaluates a module of models, and returns its exports. Edits need not add imports. */
 export function evaluate(source) {
@@ -13,8 +22,8 @@ export function evaluate(source) {
 
 export class Project {
   static async adopt(db, options = {}, trial = {}) {
-    const source = orm.modelSource(await orm.introspect(db, { values: true }), options);
-    return new Project(db, source, await orm.adoptDatabase(db, [], "baseline", trial), trial);
+    const source = modelSource(await introspect(db, { values: true }), options);
+    return new Project(db, source, await adoptDatabase(db, [], "baseline", trial), trial);
   }
 
   constructor(db, source, migrations, trial = {}) {
@@ -39,7 +48,7 @@ export class Project {
   }
 
   generate(renames = {}) {
-    return orm.generateMigration(
+    return generateMigration(
       this.migrations,
       this.tables,
       "next",
@@ -57,14 +66,14 @@ export class Project {
   }
 
   up(db = this.db) {
-    return orm.migrateUp(db, this.migrations, { allowLoss: true, ...this.trial });
+    return migrateUp(db, this.migrations, { allowLoss: true, ...this.trial });
   }
 
   down() {
-    return orm.migrateDown(this.db, this.migrations, { allowLoss: true, ...this.trial });
+    return migrateDown(this.db, this.migrations, { allowLoss: true, ...this.trial });
   }
 
   async differences(db = this.db) {
-    return (await orm.checkSchema(db, this.tables)).statements;
+    return (await checkSchema(db, this.tables)).statements;
   }
 }

@@ -9,6 +9,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { fingerprint } from "../migrations/schema/introspect.ts";
 import * as orm from "../mod.ts";
+import { introspect } from "../migrations/mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { Project } from "./_test_project.ts";
 import { LABELS } from "./_test_types.ts";
@@ -226,8 +227,8 @@ async function buildAnew({ db, project }) {
   await project.up(fresh);
   assertEquals(await catalogOf(fresh), await catalogOf(db), "in a new database");
   assertEquals(
-    fingerprint(await orm.introspect(fresh)),
-    fingerprint(await orm.introspect(db)),
+    fingerprint(await introspect(fresh)),
+    fingerprint(await introspect(db)),
   );
 }
 

@@ -5,11 +5,19 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { running } from "../migrations/tests/_test_untouched.ts";
 import * as orm from "../mod.ts";
+import {
+  adoptDatabase,
+  introspect,
+  migrateUp,
+  modelSource,
+  pushSchema,
+  writeMigration,
+} from "../migrations/mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { Project } from "./_test_project.ts";
 
-const { DatabaseError, introspect, memory, open, sql, table, text } = orm;
+const { DatabaseError, memory, open, sql, table, text } = orm;
 
 const byHand = (...texts) => texts.map((up, at) => ({ name: `000${at + 1}_hand`, up, down: "" }));
 
@@ -67,7 +75,7 @@ databaseTest("A join table is in the baseline, and stays without a model", async
   assert(!project.migrations[0].up.includes("_prisma_migrations"));
 
   project.edit(/export const _PostToTag[^]*/, "");
-  assertEquals(await orm.pushSchema(db, project.tables, { allowLoss: true }), []);
+  assertEquals(await pushSchema(db, project.tables, { allowLoss: true }), []);
 
   project.edit("title: text()", "$&.notNull()");
   const { up, down } = await project.migrate();
@@ -76,12 +84,12 @@ databaseTest("A join table is in the baseline, and stays without a model", async
 
 databaseTest("A baseline that lacks a join table can be completed", async (db) => {
   await db.script(POSTS + JOIN_TABLE);
-  const baseline = await orm.adoptDatabase(db, byHand(POSTS));
-  const project = new Project(db, orm.modelSource(await introspect(db)), baseline);
+  const baseline = await adoptDatabase(db, byHand(POSTS));
+  const project = new Project(db, modelSource(await introspect(db)), baseline);
   const added = await project.generate();
   project.migrations.push(added);
 
-  assertEquals(await orm.adoptDatabase(db, project.migrations, "", { through: added.name }), [
+  assertEquals(await adoptDatabase(db, project.migrations, "", { through: added.name }), [
     added,
   ]);
   assertEquals([await project.up(), await project.differences()], [[], []]);
@@ -143,7 +151,7 @@ for (
       (await running("migrate", ...args, "--dir", folder.path, "--database", url)).output;
     await using db = open(url);
     await db.script(`${POSTS} INSERT INTO posts VALUES ('a', 'old')`);
-    for (const migration of byHand(POSTS, later)) await orm.writeMigration(folder.path, migration);
+    for (const migration of byHand(POSTS, later)) await writeMigration(folder.path, migration);
 
     assertStringIncludes(await migrate("adopt", "--through", "0001"), "no such migration");
     assertEquals(await migrate("adopt", "--through", "0001_hand"), "adopted 0001_hand");
@@ -164,7 +172,7 @@ postgresTest("A migration's role lasts to its end, and no longer", async () => {
   for (const change of ROLE_CHANGES) {
     await using db = open(await cluster.createDatabase());
     await db.script("GRANT ALL ON SCHEMA public TO pg_monitor");
-    await orm.migrateUp(db, byHand(`${change} CREATE TABLE a (); SELECT 1;`, "CREATE TABLE b ()"));
+    await migrateUp(db, byHand(`${change} CREATE TABLE a (); SELECT 1;`, "CREATE TABLE b ()"));
 
     const { rows } = await db.run(
       sql`SELECT tableowner FROM pg_tables WHERE tablename IN ('a', 'b') ORDER BY tablename`,
@@ -187,7 +195,7 @@ async function alterOutsideTables(db, start = "") {
   await project.up();
   assertEquals(await changes(), ['CREATE TABLE "tags"']);
 
-  project.source = orm.modelSource(await introspect(db)) + project.source;
+  project.source = modelSource(await introspect(db)) + project.source;
   await project.migrate();
   assertEquals(await project.differences(), []);
 

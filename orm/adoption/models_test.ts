@@ -4,6 +4,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { running } from "../migrations/tests/_test_untouched.ts";
 import * as orm from "../mod.ts";
+import { generateMigration } from "../migrations/mod.ts";
 import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { Project } from "./_test_project.ts";
@@ -161,7 +162,7 @@ serverTest("A stored check with plain JSON functions needs no migration", async 
     checks: { has: orm.jsonContains(data, [1]), short: lt(orm.jsonLength(data), 3) },
   }));
   const history = [{ name: "0001_start", up, down: "" }];
-  assertEquals(await orm.generateMigration(history, [t], "next", {}, db), undefined);
+  assertEquals(await generateMigration(history, [t], "next", {}, db), undefined);
 });
 
 databaseTest("Introspected relations follow foreign keys and join tables", async (db) => {

@@ -135,7 +135,8 @@ export async function setAside(folder: string, { name, down }: Migration): Promi
  *
  * @example
  * ```ts
- * import { memory, migrateUp, readMigrations, writeMigration } from "@groundwork/std/orm";
+ * import { memory } from "@groundwork/std/orm";
+ * import { migrateUp, readMigrations, writeMigration } from "@groundwork/std/orm/migrations";
  * import { assertEquals } from "@std/assert";
  *
  * const folder = await Deno.makeTempDir();

@@ -1,15 +1,13 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { integer, memory, table } from "../mod.ts";
 import {
   generateMigration,
-  integer,
-  memory,
   migrateDown,
   migrateUp,
   migrationStatus,
   readMigrations,
-  table,
-} from "../mod.ts";
+} from "./mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 ifAllowed.test("`readMigrations()` skips a byte order mark, and refuses all but UTF-8", async () => {

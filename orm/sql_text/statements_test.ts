@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { migrateUp, sql } from "../mod.ts";
+import { sql } from "../mod.ts";
+import { migrateUp } from "../migrations/mod.ts";
 import { Shell } from "../shell.ts";
 import { databaseTest } from "../testdata/databases.ts";
 

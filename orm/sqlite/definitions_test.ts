@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import * as orm from "../mod.ts";
+import { checkSchema, generateMigration, migrateUp, type Migration } from "../migrations/mod.ts";
 import { DatabaseError, date, integer, interval, numeric, raw, table, time } from "../mod.ts";
 import { createTableSql } from "../ddl/schema_sql.ts";
 import { databaseTest } from "../testdata/databases.ts";
@@ -9,7 +10,7 @@ import { warningsOf } from "../testdata/warnings.ts";
 import { sqliteDialect } from "./sqlite_dialect.ts";
 
 /** A migration that has every expression as it was written. */
-function verbatim(model: orm.TableBase): orm.Migration {
+function verbatim(model: orm.TableBase): Migration {
   return { name: "0001_init", up: `${createTableSql(sqliteDialect, model)};`, down: "" };
 }
 
@@ -25,19 +26,19 @@ Deno.test("A migration corrects a verbatim generated column that has wrong value
   });
   await using db = orm.memory();
   const first = verbatim(lines);
-  await orm.migrateUp(db, [first]);
+  await migrateUp(db, [first]);
   await db.insert(lines).values([{ price: "10.10", qty: 3 }, { price: "10.50" }, {
     price: "19.99",
   }]);
 
-  const history = [first, (await orm.generateMigration([first], [lines], "exact"))!];
-  await orm.migrateUp(db, history);
+  const history = [first, (await generateMigration([first], [lines], "exact"))!];
+  await migrateUp(db, history);
   assertEquals(await db.query(raw("SELECT total, gross, cents FROM lines")), [
     { total: "30.30", gross: "12.02", cents: 1010 },
     { total: null, gross: "12.50", cents: 1050 },
     { total: null, gross: "23.79", cents: 1999 },
   ]);
-  assertEquals(await orm.generateMigration(history, [lines], "again"), undefined);
+  assertEquals(await generateMigration(history, [lines], "again"), undefined);
 });
 
 Deno.test("Verbatim definitions that have right values need no migration", async () => {
@@ -54,7 +55,7 @@ Deno.test("Verbatim definitions that have right values need no migration", async
     length: interval().default(orm.sql<string>`'P1D'`),
   });
   const warnings = await warningsOf(async () => {
-    assertEquals(await orm.generateMigration([verbatim(right)], [right], "next"), undefined);
+    assertEquals(await generateMigration([verbatim(right)], [right], "next"), undefined);
   });
   assertEquals(warnings, []);
 });
@@ -95,7 +96,7 @@ Deno.test("A definition that SQLite cannot compute exactly is refused, unless it
 
     const own = modelOf((text) => raw(text).reads("dynamic"));
     await db.createTables(own);
-    const next = await orm.generateMigration([verbatim(own)], [own], "next");
+    const next = await generateMigration([verbatim(own)], [own], "next");
     assertEquals(next?.up.includes("CREATE TABLE") ?? false, false);
   }
 });
@@ -233,7 +234,7 @@ Deno.test("`introspect` gives back the exact definitions as they are (Deno)", as
     until: date().check(raw("until - start <= 30 AND until > start + 1")),
   }));
   const warnings = await warningsOf(async () => {
-    const { statements } = await orm.checkSchema(db, await modelsIn(await sourceOf(db)));
+    const { statements } = await checkSchema(db, await modelsIn(await sourceOf(db)));
     assertEquals(statements, []);
   });
   assertEquals(warnings, []);

@@ -1,6 +1,13 @@
 // @ts-nocheck Models are made at run time.
 import { assertEquals, assertRejects } from "@std/assert";
 import * as orm from "../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateDown,
+  migrateUp,
+  pushSchema,
+} from "../migrations/mod.ts";
 import { DatabaseError, raw, sql, table, text } from "../mod.ts";
 
 const { a, j } = table("t", { a: text(), j: orm.json() });
@@ -20,8 +27,8 @@ for (const [name, column, remedy] of REFUSED) {
     await using db = orm.memory();
     const model = modelWith(column);
     await assertRejects(() => db.createTables(model), DatabaseError, remedy);
-    await assertRejects(() => orm.generateMigration([], [model], "start"), DatabaseError, remedy);
-    await assertRejects(() => orm.pushSchema(db, [model]), DatabaseError, remedy);
+    await assertRejects(() => generateMigration([], [model], "start"), DatabaseError, remedy);
+    await assertRejects(() => pushSchema(db, [model]), DatabaseError, remedy);
   });
 }
 
@@ -32,16 +39,16 @@ Deno.test("A table that has a function of ours opens, and migrates to SQLite's o
   const generated = (expression) => modelWith(text().generatedAs(expression, { stored: true }));
   const [before, after] = [generated(orm.lower(a)), generated(sql`lower(${a})`)];
   await using db = orm.memory();
-  await orm.migrateUp(db, history);
+  await migrateUp(db, history);
   await db.insert(before).values({ a: "JÖRG" }).run();
-  assertEquals(await orm.generateMigration(history, [before], "none"), undefined);
-  assertEquals((await orm.checkSchema(db, [before])).statements, []);
+  assertEquals(await generateMigration(history, [before], "none"), undefined);
+  assertEquals((await checkSchema(db, [before])).statements, []);
 
-  history.push(await orm.generateMigration(history, [after], "own"));
-  await orm.migrateUp(db, history);
+  history.push(await generateMigration(history, [after], "own"));
+  await migrateUp(db, history);
   assertEquals(await db.query(raw("SELECT a, b FROM t")), [{ a: "JÖRG", b: "jÖrg" }]);
 
-  await orm.migrateDown(db, history);
+  await migrateDown(db, history);
   assertEquals(await db.query(raw("SELECT a, b FROM t")), [{ a: "JÖRG", b: "jörg" }]);
 });
 
@@ -69,15 +76,15 @@ for (const [name, modelOf, up] of UNIQUE_RULES) {
   Deno.test(`A unique rule needs consent to cover only A to Z: ${name}`, async () => {
     const history = [{ name: "0001_start", up, down: "" }];
     await using db = orm.memory();
-    await orm.migrateUp(db, history);
-    assertEquals(await orm.generateMigration(history, [modelOf(orm.lower)], "none"), undefined);
+    await migrateUp(db, history);
+    assertEquals(await generateMigration(history, [modelOf(orm.lower)], "none"), undefined);
 
     const models = [modelOf((column) => sql`lower(${column})`)];
-    await assertRejects(() => orm.pushSchema(db, models), DatabaseError, "the builder lower()");
-    history.push(await orm.generateMigration(history, models, "own"));
-    await assertRejects(() => orm.migrateUp(db, history), DatabaseError, "the builder lower()");
+    await assertRejects(() => pushSchema(db, models), DatabaseError, "the builder lower()");
+    history.push(await generateMigration(history, models, "own"));
+    await assertRejects(() => migrateUp(db, history), DatabaseError, "the builder lower()");
 
-    await orm.migrateUp(db, history, { allowLoss: true });
+    await migrateUp(db, history, { allowLoss: true });
     await db.run(raw("INSERT INTO t (a) VALUES ('é'), ('É')"));
     assertEquals(await db.query(raw("SELECT count(*) AS n FROM t")), [{ n: 2 }]);
   });

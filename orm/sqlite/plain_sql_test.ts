@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { createTableSql } from "../ddl/schema_sql.ts";
 import * as orm from "../mod.ts";
+import { generateMigration } from "../migrations/mod.ts";
 import { DatabaseError, date, integer, interval, json, numeric, raw, sql, text } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import {
@@ -341,7 +342,7 @@ Deno.test("Everyday plain SQL runs, and its definitions stay as written", async 
       checks: Object.fromEntries(conditions.map((text, at) => [`c${at}`, template(text, t)])),
     }));
     const verbatim = { name: "0001", up: `${createTableSql(orm.sqliteDialect, model)};`, down: "" };
-    assertEquals(await orm.generateMigration([verbatim], [model], "next"), undefined);
+    assertEquals(await generateMigration([verbatim], [model], "next"), undefined);
   });
   assertEquals(warnings, []);
 });

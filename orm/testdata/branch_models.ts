@@ -1,5 +1,6 @@
 /** Models as plain data, random edits of them, and their three-way merge. */
 import * as orm from "../mod.ts";
+import { type Renames } from "../migrations/mod.ts";
 
 type Builder = orm.ColumnBuilder<unknown, orm.InsertMode>;
 type Pick = (below: number) => number;
@@ -452,7 +453,7 @@ export function edit(
 }
 
 /** The renames between two versions of a model. */
-export function renamesOf(before: Model, after: Model): orm.Renames {
+export function renamesOf(before: Model, after: Model): Renames {
   const keyOf = ({ schema, name }: Part) => schema ? `${schema}.${name}` : name!;
   const renamed = (is: Part["is"]) =>
     partsOf(after, is).filter(([id, { name }]) => id in before && before[id]!.name !== name);

@@ -2,18 +2,16 @@
 import { assertEquals } from "@std/assert";
 import {
   and,
-  checkSchema,
   type Database,
   eq,
   identifier,
-  introspect,
   join,
-  modelSource,
   placeholder,
   sql,
   TABLE,
   type TableBase,
 } from "../mod.ts";
+import { checkSchema, introspect, modelSource } from "../migrations/mod.ts";
 import { nameOf, primaryKeyOf } from "../table.ts";
 
 /** The source of a database's models, importing this checkout. */

@@ -1,6 +1,13 @@
 /** The collations of text columns, and upserts on an index of an expression. */
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import * as orm from "../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  introspect,
+  migrateDown,
+  migrateUp,
+} from "../migrations/mod.ts";
 import { DatabaseError, integer, sql, table, text } from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
@@ -23,7 +30,7 @@ CREATE UNIQUE INDEX one_name ON customers USING btree (lower(name COLLATE "defau
 };
 
 async function collationOf(db: orm.Database): Promise<string | undefined> {
-  return (await orm.introspect(db)).tables.get("customers")!.columns[0]!.collation;
+  return (await introspect(db)).tables.get("customers")!.columns[0]!.collation;
 }
 
 postgresTest("A new text column has the database's collation, or the named one", async () => {
@@ -42,10 +49,10 @@ postgresTest("A new text column has the database's collation, or the named one",
 
 postgresTest("An existing column keeps its collation, its index and its folding", async () => {
   await using db = orm.postgres(await cluster.createDatabase());
-  await orm.migrateUp(db, [BYTEWISE]);
+  await migrateUp(db, [BYTEWISE]);
   const customers = customersWith(text());
-  assertEquals(await orm.generateMigration([BYTEWISE], [customers], "next", {}, db), undefined);
-  assertEquals(await orm.checkSchema(db, [customers]), { statements: [], losses: [] });
+  assertEquals(await generateMigration([BYTEWISE], [customers], "next", {}, db), undefined);
+  assertEquals(await checkSchema(db, [customers]), { statements: [], losses: [] });
 
   const key = sql`lower(${customers.name})`;
   await db.insert(customers).values([{ name: "Émile" }, { name: "ÉMILE" }])
@@ -62,25 +69,25 @@ postgresTest("Naming a collation alters the column, and the way back restores it
     ["in the type", text().databaseType('text COLLATE "POSIX"'), '"POSIX"'],
   ] as const;
   await using db = orm.postgres(await cluster.createDatabase());
-  await orm.migrateUp(db, [BYTEWISE]);
+  await migrateUp(db, [BYTEWISE]);
   for (const [name, column, expected] of cases) {
     const models = [customersWith(column)];
-    assertStringIncludes((await orm.checkSchema(db, models)).statements.join(), "ALTER COLUMN");
+    assertStringIncludes((await checkSchema(db, models)).statements.join(), "ALTER COLUMN");
 
-    const next = (await orm.generateMigration([BYTEWISE], models, "next", {}, db))!;
-    await orm.migrateUp(db, [BYTEWISE, next]);
+    const next = (await generateMigration([BYTEWISE], models, "next", {}, db))!;
+    await migrateUp(db, [BYTEWISE, next]);
     assertEquals(await collationOf(db), expected, name);
-    assertEquals((await orm.checkSchema(db, models)).statements, [], name);
+    assertEquals((await checkSchema(db, models)).statements, [], name);
 
-    await orm.migrateDown(db, [BYTEWISE, next]);
+    await migrateDown(db, [BYTEWISE, next]);
     assertEquals(await collationOf(db), '"C"', name);
   }
 });
 
 Deno.test("SQLite takes its own collations, and ignores PostgreSQL's", async () => {
-  const first = (await orm.generateMigration([], [customersWith(text())], "start"))!;
+  const first = (await generateMigration([], [customersWith(text())], "start"))!;
   const next = (name: string) =>
-    orm.generateMigration([first], [customersWith(text().collate(name))], "next");
+    generateMigration([first], [customersWith(text().collate(name))], "next");
   assertEquals(await next("de-x-icu"), undefined);
   assertStringIncludes((await next("NOCASE"))!.up, 'COLLATE "NOCASE"');
   assertThrows(() => integer().collate("C"), DatabaseError, "on a text column");

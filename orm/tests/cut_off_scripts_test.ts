@@ -1,7 +1,8 @@
 // @ts-nocheck Tests need no types.
 import { assertEquals, assertRejects } from "@std/assert";
 import { statementsIn } from "../sql_text/statements.ts";
-import { DatabaseError, memory, migrateUp, raw } from "../mod.ts";
+import { DatabaseError, memory, raw } from "../mod.ts";
+import { migrateUp } from "../migrations/mod.ts";
 
 const CUT_OFF = [
   ["CREATE TABLE a (n);\0CREATE TABLE b (n);", "NUL"],

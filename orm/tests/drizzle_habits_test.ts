@@ -2,6 +2,7 @@
 /** Code that was written for drizzle means the same here, or fails with a message that says what to write. */
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import * as orm from "../mod.ts";
+import { introspect } from "../migrations/mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const { bigint, blob, count, date, eq, integer, interval, memory, numeric, sql } = orm;
@@ -139,7 +140,7 @@ databaseTest("an index takes an order, and an expression if it has a name", asyn
   );
   for (const people of [peopleWith(orm.desc), peopleWith(orm.lower, "by_email")]) {
     await db.createTables(people);
-    assertEquals((await orm.introspect(db)).tables.get("people")!.indexes.size, 1);
+    assertEquals((await introspect(db)).tables.get("people")!.indexes.size, 1);
     await db.script("DROP TABLE people");
   }
 });

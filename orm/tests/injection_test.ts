@@ -9,16 +9,13 @@ import {
   count,
   type Database,
   DatabaseError,
-  diffSchemas,
   enumeration,
   eq,
   excluded,
-  generateMigration,
   identifier,
   ilike,
   inArray,
   integer,
-  introspect,
   json,
   jsonContains,
   jsonGet,
@@ -29,9 +26,6 @@ import {
   like,
   many,
   memory,
-  migrateUp,
-  migrationText,
-  modelSource,
   ne,
   numeric,
   one,
@@ -46,6 +40,14 @@ import {
   text,
   value,
 } from "../mod.ts";
+import {
+  diffSchemas,
+  generateMigration,
+  introspect,
+  migrateUp,
+  migrationText,
+  modelSource,
+} from "../migrations/mod.ts";
 import { orderOf } from "../expressions/order.ts";
 import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";

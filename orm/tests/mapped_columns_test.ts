@@ -2,6 +2,7 @@
 /** The unit of expressions on columns that `mapped()` converts. */
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as orm from "../mod.ts";
+import { generateMigration } from "../migrations/mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const CENTS = orm.integer().scaled(100);
@@ -251,7 +252,7 @@ Deno.test("definitions on mapped columns have their constants in the stored unit
     b: CENTS.generatedAs(orm.multiply(qty, price)),
     c: CENTS.generatedAs(orm.add(orm.coalesce(price, 0), 1)),
   });
-  const { up } = await orm.generateMigration([], [items], "start");
+  const { up } = await generateMigration([], [items], "start");
   assertEquals(up.match(/(?:CHECK|AS) \(.*\)/g), [
     'CHECK ("price" > 50)',
     'AS (("price" * "qty"))',

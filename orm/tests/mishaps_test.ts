@@ -20,7 +20,6 @@ import {
   json,
   jsonContains,
   jsonGet,
-  migrateUp,
   or,
   placeholder,
   raw,
@@ -30,6 +29,7 @@ import {
   text,
   timestamp,
 } from "../mod.ts";
+import { migrateUp } from "../migrations/mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const names = table("names", { name: text().unique() });

@@ -3,6 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import * as orm from "../mod.ts";
+import { generateMigration, pushSchema } from "../migrations/mod.ts";
 import { DatabaseError, eq, gt, integer, now, numeric, raw, sql, table } from "../mod.ts";
 import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
@@ -169,7 +170,7 @@ serverTest("A row that is stamped with `now()` is never in the future", async ()
   await db.delete(events).all();
   await db.run(sql`ALTER TABLE events ALTER at SET DEFAULT CURRENT_TIMESTAMP`);
   assertEquals(await countFuture(db, false), 0);
-  assertEquals(await orm.pushSchema(db, [events]), []);
+  assertEquals(await pushSchema(db, [events]), []);
 });
 
 /** Tables of the format `kinds v2`, with their expressions as they were written. */
@@ -196,7 +197,7 @@ Deno.test("SQLite tables with verbatim expressions read correctly, and only wron
   await using db = orm.memory();
   await db.run(raw(VERBATIM_EVENTS));
   await db.insert(events).values({});
-  assertEquals(await orm.pushSchema(db, [events]), []);
+  assertEquals(await pushSchema(db, [events]), []);
   await db.run(raw(VERBATIM_ITEMS));
   await db.insert(items).values({ price: "10.10" });
 
@@ -208,7 +209,7 @@ Deno.test("SQLite tables with verbatim expressions read correctly, and only wron
 
   await db.run(raw(VERBATIM_OFFERS));
   await db.insert(offers).values({ pct: "10" });
-  await orm.pushSchema(db, [items, events, offers]);
+  await pushSchema(db, [items, events, offers]);
   await db.insert(offers).values({ pct: "20" });
   assertEquals(await column(db, offers, offers.pct), ["10.00", "20.00"]);
 });
@@ -220,7 +221,7 @@ ifAllowed.test("Other programs write a SQLite table with exact decimals and date
   {
     await using db = orm.sqlite(path);
     await db.createTables(items, offers, tokens);
-    assertEquals(await orm.pushSchema(db, [items, offers, tokens]), []);
+    assertEquals(await pushSchema(db, [items, offers, tokens]), []);
   }
 
   const other = new DatabaseSync(path);
@@ -259,12 +260,12 @@ serverTest(
   async () => {
     await using db = orm.postgres(await cluster.createDatabase());
     const stamps = table("stamps", { at: orm.timestamp().default(now()) });
-    const { name, up } = (await orm.generateMigration([], [stamps], "init", {}, db))!;
+    const { name, up } = (await generateMigration([], [stamps], "init", {}, db))!;
     const plain = up.replace(/date_trunc\(.*?CURRENT_TIMESTAMP\)/, "CURRENT_TIMESTAMP");
     assert(plain !== up);
 
     const history = [{ name, up: plain, down: "" }];
-    assertEquals(await orm.generateMigration(history, [stamps], "next", {}, db), undefined);
+    assertEquals(await generateMigration(history, [stamps], "next", {}, db), undefined);
   },
 );
 

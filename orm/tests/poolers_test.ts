@@ -2,7 +2,8 @@
 /** Statements, settings and errors behind PgBouncer. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
-import { DatabaseError, migrateUp, open, sql } from "../mod.ts";
+import { DatabaseError, open, sql } from "../mod.ts";
+import { migrateUp } from "../migrations/mod.ts";
 import { directAndPooledTest, outcomeOf, pooledTest } from "../postgres/_test_pooled.ts";
 import { Gate, StoppedClock, WAITS } from "../postgres/_test_waits.ts";
 import { PostgresPool } from "../postgres/mod.ts";

@@ -6,18 +6,14 @@ import "../../_internal/testing/whole_file_if_allowed.ts";
 import { existsSync } from "node:fs";
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { SUITES } from "../../_internal/testing/suites.ts";
+import { type Database, identifier, memory, open, sql } from "../mod.ts";
 import {
   adoptDatabase,
   checkSchema,
-  type Database,
   generateMigration,
-  identifier,
   introspect,
-  memory,
   migrateUp,
-  open,
-  sql,
-} from "../mod.ts";
+} from "../migrations/mod.ts";
 import { fingerprint } from "../migrations/schema/introspect.ts";
 import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";

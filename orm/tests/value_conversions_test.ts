@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { App } from "../../web/mod.ts";
 import * as orm from "../mod.ts";
+import { generateMigration, migrateUp, pushSchema } from "../migrations/mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const { DatabaseError, eq, integer, table } = orm;
@@ -69,17 +70,17 @@ Deno.test("On SQLite, a primary key changes from integer to text and back", asyn
   const numbered = table("t", { id: integer().primaryKey() });
   const named = table("t", { id: orm.text().primaryKey() });
   await using db = orm.memory();
-  const history = [(await orm.generateMigration([], [numbered], "first"))!];
-  await orm.migrateUp(db, history);
+  const history = [(await generateMigration([], [numbered], "first"))!];
+  await migrateUp(db, history);
   await db.insert(numbered).values({ id: 7 });
 
-  history.push((await orm.generateMigration(history, [named], "named"))!);
-  await orm.migrateUp(db, history);
+  history.push((await generateMigration(history, [named], "named"))!);
+  await migrateUp(db, history);
   assertEquals(await db.select().from(named).find(), [{ id: "7" }]);
-  assertEquals(await orm.generateMigration(history, [named], "none"), undefined);
+  assertEquals(await generateMigration(history, [named], "none"), undefined);
 
   // As in a new table, the id of a deleted row is not used again.
-  await orm.pushSchema(db, [numbered], { allowLoss: true });
+  await pushSchema(db, [numbered], { allowLoss: true });
   await db.delete(numbered).all();
   assertEquals(await db.insert(numbered).values({}).returning(), [{ id: 8 }]);
 });

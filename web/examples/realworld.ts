@@ -10,6 +10,7 @@
  */
 import { LruCache } from "../../cache/mod.ts";
 import * as orm from "../../orm/mod.ts";
+import { pushSchema } from "../../orm/migrations/mod.ts";
 import { and, desc, eq, integer, many, one, table, text, timestamp } from "../../orm/mod.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import * as web from "../mod.ts";
@@ -456,7 +457,7 @@ export async function createRealWorld(
   db: orm.Database,
   secret: string,
 ): Promise<ReturnType<typeof apiRoutes>> {
-  await orm.pushSchema(db, Object.values(tables));
+  await pushSchema(db, Object.values(tables));
   return apiRoutes(db, secret);
 }
 

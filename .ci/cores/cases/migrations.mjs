@@ -1,5 +1,6 @@
 /** Migrates the empty database at a URL, from branches with and without a conflict. */
-import { migrateUp, sql } from "@groundwork/std/orm";
+import { sql } from "@groundwork/std/orm";
+import { migrateUp } from "@groundwork/std/orm/migrations";
 import { postgres } from "@groundwork/std/orm/postgres/database";
 import assert from "node:assert/strict";
 import process from "node:process";

@@ -9,7 +9,8 @@
  */
 import { LruCache, TieredCache } from "@groundwork/std/cache";
 import { RedisClient } from "@groundwork/std/cache/redis_client";
-import { and, DatabaseError, eq, migrateUp, readMigrations } from "@groundwork/std/orm";
+import { and, DatabaseError, eq } from "@groundwork/std/orm";
+import { migrateUp, readMigrations } from "@groundwork/std/orm/migrations";
 import { App, drainOnUnhandled, HttpError, JwtError, serve, verifyJwt } from "@groundwork/std/web";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { desk } from "./desk.ts";

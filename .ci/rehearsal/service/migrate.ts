@@ -1,5 +1,10 @@
 /** Generates a migration from `models.ts`, with the title in the argument, and applies it. */
-import { generateMigration, migrateUp, readMigrations, writeMigration } from "@groundwork/std/orm";
+import {
+  generateMigration,
+  migrateUp,
+  readMigrations,
+  writeMigration,
+} from "@groundwork/std/orm/migrations";
 import process from "node:process";
 import { db } from "./environment.ts";
 import * as models from "./models.ts";

@@ -89,7 +89,8 @@ function migrationsThrough(migrations: readonly Migration[], last?: string): Mig
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { adoptDatabase, memory, migrateUp } from "@groundwork/std/orm";
+ * import { memory } from "@groundwork/std/orm";
+ * import { adoptDatabase, migrateUp } from "@groundwork/std/orm/migrations";
  *
  * await using db = memory();
  * await db.script("CREATE TABLE users (id INTEGER PRIMARY KEY, name VARCHAR(40))");

@@ -486,7 +486,8 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { generateMigration, integer, memory, migrateUp, table, text } from "@groundwork/std/orm";
+ * import { integer, memory, table, text } from "@groundwork/std/orm";
+ * import { generateMigration, migrateUp } from "@groundwork/std/orm/migrations";
  *
  * const before = table("users", { id: integer().primaryKey() });
  * const after = table("users", { id: integer().primaryKey(), name: text() });
@@ -522,7 +523,8 @@ export function migrateUp(
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { memory, migrateUpWithoutEngine } from "@groundwork/std/orm";
+ * import { memory } from "@groundwork/std/orm";
+ * import { migrateUpWithoutEngine } from "@groundwork/std/orm/migrations";
  *
  * const notes = { name: "0001_notes", up: "CREATE TABLE notes (body TEXT);", down: "" };
  * await using db = memory();
@@ -562,7 +564,8 @@ function applyPending(
  *
  * @example
  * ```ts
- * import { memory, migrateDown, migrateUp, migrationStatus } from "@groundwork/std/orm";
+ * import { memory } from "@groundwork/std/orm";
+ * import { migrateDown, migrateUp, migrationStatus } from "@groundwork/std/orm/migrations";
  * import { assertEquals } from "@std/assert";
  *
  * const migrations = [{

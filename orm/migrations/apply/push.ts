@@ -22,7 +22,8 @@ import { migrationText } from "../schema_diff.ts";
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { integer, memory, pushSchema, table, text } from "@groundwork/std/orm";
+ * import { integer, memory, table, text } from "@groundwork/std/orm";
+ * import { pushSchema } from "@groundwork/std/orm/migrations";
  *
  * await using db = memory();
  * await pushSchema(db, [table("users", { id: integer().primaryKey() })]);

@@ -224,19 +224,20 @@ function withStepsAdvice(error: unknown): unknown {
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import * as orm from "@groundwork/std/orm";
+ * import { table, text } from "@groundwork/std/orm";
+ * import { findBranches, generateMigration, mergeMigrations } from "@groundwork/std/orm/migrations";
  *
- * const users = (role: string) => [orm.table("users", { role: orm.text().default(role) })];
- * const start = (await orm.generateMigration([], users("user"), "start"))!;
- * const guests = (await orm.generateMigration([start], users("guest"), "guests"))!;
- * const members = (await orm.generateMigration([start], users("member"), "members"))!;
+ * const users = (role: string) => [table("users", { role: text().default(role) })];
+ * const start = (await generateMigration([], users("user"), "start"))!;
+ * const guests = (await generateMigration([start], users("guest"), "guests"))!;
+ * const members = (await generateMigration([start], users("member"), "members"))!;
  *
  * const migrations = [start, guests, members];
- * const branches = await orm.findBranches(migrations);
+ * const branches = await findBranches(migrations);
  * assertEquals(branches?.conflicts[0]?.reason, "both change the default of users.role");
  *
- * const merge = (await orm.mergeMigrations(migrations, users("guest"), "merge"))!;
- * assertEquals(await orm.findBranches([...migrations, merge]), undefined);
+ * const merge = (await mergeMigrations(migrations, users("guest"), "merge"))!;
+ * assertEquals(await findBranches([...migrations, merge]), undefined);
  * ```
  *
  * @category Migrations

@@ -50,16 +50,13 @@ const INTROSPECT_RULES = { values: "boolean", schemas: "strings", views: "boolea
  *
  * @example
  * ```ts
+ * import { integer, memory, table, text } from "@groundwork/std/orm";
  * import {
  *   checkSchema,
- *   integer,
  *   introspect,
- *   memory,
  *   migrationText,
  *   modelSource,
- *   table,
- *   text,
- * } from "@groundwork/std/orm";
+ * } from "@groundwork/std/orm/migrations";
  * import { assertStringIncludes } from "@std/assert";
  *
  * await using db = memory();
@@ -150,16 +147,14 @@ export function fingerprint(schema: SchemaDescription): string {
  *
  * @example
  * ```ts
+ * import { integer, table, text } from "@groundwork/std/orm";
  * import {
  *   describeMigrations,
  *   describeModels,
  *   diffSchemas,
  *   generateMigration,
- *   integer,
  *   migrationText,
- *   table,
- *   text,
- * } from "@groundwork/std/orm";
+ * } from "@groundwork/std/orm/migrations";
  * import { assertEquals } from "@std/assert";
  *
  * const before = table("users", { id: integer().primaryKey() });

@@ -1,24 +1,26 @@
 // Slow: it dumps, migrates or restores whole schemas.
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import {
-  adoptDatabase,
-  checkSchema,
   type Database,
   DatabaseError,
-  describeMigrations,
-  generateMigration,
   integer,
-  introspect,
   memory,
-  migrateUp,
-  migrationStatus,
   open,
-  pushSchema,
   sql,
   TABLE,
   table,
   text,
 } from "../../mod.ts";
+import {
+  adoptDatabase,
+  checkSchema,
+  describeMigrations,
+  generateMigration,
+  introspect,
+  migrateUp,
+  migrationStatus,
+  pushSchema,
+} from "../mod.ts";
 import { fingerprint } from "./introspect.ts";
 import { cluster, serverTest, slowServerTest } from "../../postgres/_test_cluster.ts";
 import { modelsIn, roundTrip, sourceOf } from "../../testdata/round_trip.ts";

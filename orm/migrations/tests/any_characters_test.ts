@@ -3,7 +3,8 @@ import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { quote, quoteText } from "../../sql_text/sql_tokens.ts";
-import { adoptDatabase, checkSchema, type Database, generateMigration } from "../../mod.ts";
+import type { Database } from "../../mod.ts";
+import { adoptDatabase, checkSchema, generateMigration } from "../mod.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 import { modelsIn, sourceOf } from "../../testdata/round_trip.ts";
 

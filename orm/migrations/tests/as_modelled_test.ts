@@ -2,23 +2,32 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import "../../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import * as orm from "../../mod.ts";
-import { DatabaseError, generateMigration, migrateUp, table, text } from "../../mod.ts";
+import {
+  checkSchema,
+  introspect,
+  migrateDown,
+  type Migration,
+  pushSchema,
+  type Renames,
+} from "../mod.ts";
+import { DatabaseError, table, text } from "../../mod.ts";
+import { generateMigration, migrateUp } from "../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { checkBypasses } from "../check/check_database.ts";
 
-type Advance = (models: orm.TableBase[], renames?: orm.Renames) => Promise<orm.Migration[]>;
+type Advance = (models: orm.TableBase[], renames?: Renames) => Promise<Migration[]>;
 
 /** Runs a test on both databases, with a function that migrates to some models and checks the result. */
 function onBoth(name: string, run: (db: orm.Database, advance: Advance) => Promise<void>): void {
   const test = async (url: string) => {
     await using db = orm.open(url);
-    let history: orm.Migration[] = [];
+    let history: Migration[] = [];
     await run(db, async (models, renames = {}) => {
       const next = await generateMigration(history, models, "step", renames, db, {
         allowLoss: true,
       });
       await migrateUp(db, [...history, next!]);
-      assertEquals((await orm.checkSchema(db, models)).statements, []);
+      assertEquals((await checkSchema(db, models)).statements, []);
       return history = [...history, next!];
     });
   };
@@ -27,7 +36,7 @@ function onBoth(name: string, run: (db: orm.Database, advance: Advance) => Promi
 }
 
 const places = table("places", { id: orm.uuid().primaryKey(), lat: orm.real() });
-const withoutHeader = (migration: orm.Migration) => ({
+const withoutHeader = (migration: Migration) => ({
   ...migration,
   up: migration.up.replace(/^-- generated .*\n/, ""),
 });
@@ -92,8 +101,8 @@ onBoth("A renamed table's index frees its default name", async (db, advance) => 
     table(name, { e: text() }, (t) => ({ indexes: [{ columns: [t.e] }] }));
   await advance([users("users")]);
   const history = await advance([users("old_users")], { tables: { users: "old_users" } });
-  await orm.migrateDown(db, history);
-  assertEquals([...(await orm.introspect(db)).tables.get("users")!.indexes.keys()], [
+  await migrateDown(db, history);
+  assertEquals([...(await introspect(db)).tables.get("users")!.indexes.keys()], [
     "users_e_index",
   ]);
   await advance([users("users"), users("old_users")]);
@@ -117,7 +126,7 @@ onBoth("The values of enumerations are renamed in the rows, and back", async (db
     value: string,
   ) => [{ state: value, native: value, tags: [value, "done", value] }];
   assertEquals(await db.select().from(after).find(), rowWith("it's new"));
-  await orm.migrateDown(db, history);
+  await migrateDown(db, history);
   assertEquals(await db.select().from(before).find(), rowWith("open"));
 });
 
@@ -227,7 +236,7 @@ for (const { name, values, renames } of RENAMED_VALUES) {
     );
     const history = await advance([after], { values: Object.fromEntries(keys) });
     assertEquals(await db.select().from(after).find(), rowsOf([renames.a, renames.b]));
-    await orm.migrateDown(db, history);
+    await migrateDown(db, history);
     assertEquals(await db.select().from(before).find(), rowsOf(["a", "b"]));
   });
 }
@@ -296,8 +305,8 @@ postgresTest("An invalid index differs from the model's", async () => {
     indexes: [{ name: "one", columns: [t.a], unique: true }],
   }));
   await db.script("DELETE FROM t");
-  assertEquals(await orm.pushSchema(db, [model]), ['REINDEX INDEX "one"']);
-  assertEquals(await orm.pushSchema(db, [model]), []);
+  assertEquals(await pushSchema(db, [model]), ['REINDEX INDEX "one"']);
+  assertEquals(await pushSchema(db, [model]), []);
 }, { needsPrivate: true });
 
 postgresTest("A dry run says that it cannot use a new label", async () => {

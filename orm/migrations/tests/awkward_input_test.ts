@@ -6,17 +6,9 @@ import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { EngineServer } from "../../../servers/postgres/mod.ts";
 import {
-  adoptDatabase,
-  checkSchema,
   DatabaseError,
-  describeMigrations,
-  describeModels,
-  diffSchemas,
-  generateMigration,
   integer,
   memory,
-  mergeMigrations,
-  migrateUp,
   open,
   raw,
   sql,
@@ -24,6 +16,16 @@ import {
   tableWith,
   text,
 } from "../../mod.ts";
+import {
+  adoptDatabase,
+  checkSchema,
+  describeMigrations,
+  describeModels,
+  diffSchemas,
+  generateMigration,
+  mergeMigrations,
+  migrateUp,
+} from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { modelsIn, sourceOf } from "../../testdata/round_trip.ts";
 import { running } from "./_test_untouched.ts";

@@ -5,6 +5,14 @@ import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { compareNames } from "../_order.ts";
 import * as orm from "../../mod.ts";
+import {
+  checkSchema,
+  findBranches,
+  generateMigration,
+  migrateUp,
+  type Migration,
+  migrationStatus,
+} from "../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import {
   build,
@@ -22,7 +30,7 @@ import {
 interface Branch {
   /** The base, and the model after each edit. */
   readonly versions: readonly Model[];
-  readonly migrations: readonly orm.Migration[];
+  readonly migrations: readonly Migration[];
 }
 
 interface Counts {
@@ -66,7 +74,7 @@ function ordersOf<T>(items: readonly T[]): T[][] {
   );
 }
 
-const inFolder = (migrations: readonly orm.Migration[]) =>
+const inFolder = (migrations: readonly Migration[]) =>
   migrations.toSorted((a, b) => compareNames(a.name, b.name));
 
 /** A value in a form that a wider type does not change. */
@@ -124,7 +132,7 @@ async function assertValues(db: orm.Database, model: Model, filled: Model): Prom
 }
 
 async function assertSchema(db: orm.Database, model: Model): Promise<void> {
-  assertEquals((await orm.checkSchema(db, build(model).values())).statements, []);
+  assertEquals((await checkSchema(db, build(model).values())).statements, []);
 }
 
 /** The part of a model that an unclear merge must leave as it is: the columns that no branch edits. */
@@ -140,12 +148,12 @@ function undisputed(base: Model, models: readonly Model[]): Model {
 /** Applies the first branch, and then merges the others. Returns whether a merge was refused. */
 async function mergeInOrder(
   db: orm.Database,
-  start: orm.Migration,
+  start: Migration,
   order: readonly Branch[],
   isAllAtOnce: boolean,
 ): Promise<boolean> {
   const base = order[0]!.versions[0]!;
-  await orm.migrateUp(db, [start]);
+  await migrateUp(db, [start]);
   await fill(db, base, {});
 
   let model = base;
@@ -159,11 +167,11 @@ async function mergeInOrder(
     );
     const migrations = inFolder([...applied, ...group.flatMap((branch) => branch.migrations)]);
     try {
-      await orm.migrateUp(db, migrations, { allowLoss: true });
+      await migrateUp(db, migrations, { allowLoss: true });
     } catch (error) {
       if (group === groups[0]) throw error;
       assertInstanceOf(error, orm.DatabaseError);
-      const status = await orm.migrationStatus(db, applied);
+      const status = await migrationStatus(db, applied);
       assertEquals(status.filter(({ state }) => state !== "applied"), [], error.message);
       await assertSchema(db, model);
       await assertValues(db, model, model);
@@ -187,7 +195,7 @@ async function runSeed(seed: number, { server, use }: Databases, counts: Counts)
   const pick = randomIntegers(seed);
   const dialect = server?.dialect.name ?? "sqlite";
   const base = randomBase(pick);
-  const start = (await orm.generateMigration([], build(base).values(), "start", {}, server))!;
+  const start = (await generateMigration([], build(base).values(), "start", {}, server))!;
 
   // Some teams renumber a branch's migration by hand.
   const isRenumbered = seed % 5 === 0;
@@ -198,7 +206,7 @@ async function runSeed(seed: number, { server, use }: Databases, counts: Counts)
       const before = versions.at(-1)!;
       do versions.push(edit(versions.at(-1)!, base, pick, name, dialect)); while (pick(3) === 0);
       const [after, renames] = [versions.at(-1)!, renamesOf(before, versions.at(-1)!)];
-      const made = await orm.generateMigration(
+      const made = await generateMigration(
         migrations,
         build(after).values(),
         name,
@@ -252,13 +260,13 @@ async function runLine(seed: number, { server }: Databases): Promise<void> {
   const dialect = server?.dialect.name ?? "sqlite";
   let model = randomBase(pick);
   const migrations = [
-    (await orm.generateMigration([], build(model).values(), "start", {}, server))!,
+    (await generateMigration([], build(model).values(), "start", {}, server))!,
   ];
   for (let step = 0; step < 10; step++) {
     const before = model;
     do model = edit(model, before, pick, `s${step}x`, dialect); while (pick(2) === 0);
     const renames = renamesOf(before, model);
-    const made = await orm.generateMigration(
+    const made = await generateMigration(
       migrations,
       build(model).values(),
       "step",
@@ -269,8 +277,8 @@ async function runLine(seed: number, { server }: Databases): Promise<void> {
   }
 
   if (IS_SHORT_FORM) assertGreater(migrations.length, 5);
-  assertEquals(await orm.findBranches(migrations, server), undefined, `Seed ${seed}`);
-  const rest = await orm.generateMigration(migrations, build(model).values(), "rest", {}, server);
+  assertEquals(await findBranches(migrations, server), undefined, `Seed ${seed}`);
+  const rest = await generateMigration(migrations, build(model).values(), "rest", {}, server);
   assertEquals(rest, undefined, `Seed ${seed}`);
 }
 

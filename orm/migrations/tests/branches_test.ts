@@ -1,20 +1,31 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import * as orm from "../../mod.ts";
+import {
+  checkSchema,
+  findBranches,
+  generateMigration,
+  mergeMigrations,
+  migrateDown,
+  migrateUp,
+  type MigrateUpOptions,
+  type Migration,
+  type Renames,
+} from "../mod.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 import { type Edit, usersWith } from "../../testdata/released_branches.ts";
 import RELEASED from "../../testdata/released_branches.json" with { type: "json" };
 
-const { checkSchema, DatabaseError, integer, migrateDown, migrateUp, sql, table, text } = orm;
+const { DatabaseError, integer, sql, table, text } = orm;
 const LOSSY = { allowLoss: true };
 
 const released = (db: orm.Database) =>
   db.dialect.name === "sqlite" ? RELEASED.sqlite : RELEASED.postgres;
-const renumbered = (migration: orm.Migration, number: number) => ({
+const renumbered = (migration: Migration, number: number) => ({
   ...migration,
   name: migration.name.replace(/^\d+/, `000${number}`),
 });
-const inFolder = (...migrations: orm.Migration[]) =>
+const inFolder = (...migrations: Migration[]) =>
   migrations.toSorted((a, b) => a.name < b.name ? -1 : 1);
 
 async function assertSchema(db: orm.Database, models: orm.TableBase[]): Promise<void> {
@@ -23,12 +34,12 @@ async function assertSchema(db: orm.Database, models: orm.TableBase[]): Promise<
 
 async function generate(
   db: orm.Database,
-  migrations: orm.Migration[],
+  migrations: Migration[],
   models: orm.TableBase[],
   title: string,
-  renames: orm.Renames = {},
-): Promise<orm.Migration> {
-  return (await orm.generateMigration(migrations, models, title, renames, db))!;
+  renames: Renames = {},
+): Promise<Migration> {
+  return (await generateMigration(migrations, models, title, renames, db))!;
 }
 
 /** The engine takes much longer than PostgreSQL to describe a schema, so only `soak` uses it. */
@@ -53,7 +64,7 @@ for (const number of [2, 3]) {
       }]);
       await assertSchema(db, usersWith("phone", "name"));
       assertEquals(
-        await orm.generateMigration(all, usersWith("phone", "name"), "x", {}, db),
+        await generateMigration(all, usersWith("phone", "name"), "x", {}, db),
         undefined,
       );
     },
@@ -149,12 +160,12 @@ for (const first of ["name", "nickname"] as const) {
       const files = released(db);
       const branched = [files.start, files.name, files.nickname];
       await migrateUp(db, [files.start, files[first]]);
-      const conflicts = (await orm.findBranches(branched, db))?.conflicts;
+      const conflicts = (await findBranches(branched, db))?.conflicts;
       assertEquals(conflicts?.map(({ isMergeable }) => isMergeable), [true]);
 
-      const merge = (await orm.mergeMigrations(branched, usersWith("nickname"), "merge", {}, db))!;
+      const merge = (await mergeMigrations(branched, usersWith("nickname"), "merge", {}, db))!;
       assertStringIncludes(merge.up, "-- joins: 0002_name, 0002_nickname\n");
-      assertEquals(await orm.findBranches([...branched, merge], db), undefined);
+      assertEquals(await findBranches([...branched, merge], db), undefined);
       await migrateUp(db, [...branched, merge]);
       await assertSchema(db, usersWith("nickname"));
     },
@@ -175,10 +186,10 @@ branchTest(
     await migrateUp(db, [start, index]);
 
     const all = [start, drop, index];
-    assertEquals((await orm.findBranches(all, db))?.toReplace, ["0002_drop"]);
+    assertEquals((await findBranches(all, db))?.toReplace, ["0002_drop"]);
     await assertRejects(() => migrateUp(db, all, LOSSY), DatabaseError, "conflict");
     await assertRejects(
-      () => orm.mergeMigrations(all, notes({}), "merge", {}, db),
+      () => mergeMigrations(all, notes({}), "merge", {}, db),
       DatabaseError,
       "replace 0002_drop",
     );
@@ -194,7 +205,7 @@ Deno.test("`findBranches()` finds none where a table was dropped by hand before 
   const byHand = { name: "0002_players", up: 'DROP TABLE "players";', down: "" };
   const all = [start, byHand, await generate(db, [start, byHand], usersWith(), "teams")];
 
-  assertEquals(await orm.findBranches(all), undefined);
+  assertEquals(await findBranches(all), undefined);
   await migrateUp(db, all, LOSSY);
   await assertSchema(db, usersWith());
 });
@@ -202,8 +213,8 @@ Deno.test("`findBranches()` finds none where a table was dropped by hand before 
 Deno.test("`findBranches()` notices a branch that a join has not seen", async () => {
   const { start, index, phone, check } = RELEASED.sqlite;
   const joined = [start, check, index];
-  const merge = (await orm.mergeMigrations(joined, usersWith("check", "index"), "merge"))!;
-  const branches = await orm.findBranches([...joined, renumbered(phone, 3), merge]);
+  const merge = (await mergeMigrations(joined, usersWith("check", "index"), "merge"))!;
+  const branches = await findBranches([...joined, renumbered(phone, 3), merge]);
   assertEquals(branches?.migrations, ["0003_phone", "0004_merge"]);
 });
 
@@ -235,7 +246,7 @@ branchTest(
     await assertRejects(() => migrateUp(db, [start]), DatabaseError, "0002_phone is missing");
 
     const entries: unknown[] = [];
-    const options: orm.MigrateUpOptions = {
+    const options: MigrateUpOptions = {
       allowNewer: true,
       log: ({ level, message, migrations }) => entries.push([level, message, migrations]),
     };

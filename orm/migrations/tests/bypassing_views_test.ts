@@ -2,7 +2,9 @@
 /** A migration does not hand a role a view that shows it the rows which its policies hide. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { DatabaseError, generateMigration, migrateUp, open, sql, table, text } from "../../mod.ts";
+import { migrateDown, migrationStatus, pushSchema } from "../mod.ts";
+import { DatabaseError, open, sql, table, text } from "../../mod.ts";
+import { generateMigration, migrateUp } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { pooledTest } from "../../postgres/_test_pooled.ts";
 
@@ -87,10 +89,10 @@ serverTest("a view needs no consent if it is safe, private or says what it does"
 
 postgresTest("`pushSchema()` needs consent for a policy that a view would bypass", async () => {
   await using db = open(await cluster.createDatabase());
-  await orm.pushSchema(db, [plain]);
+  await pushSchema(db, [plain]);
   await db.script(ROLE + MATERIALIZED + GRANT);
-  await assertRejects(() => orm.pushSchema(db, [guarded]), DatabaseError, LOSS);
-  await orm.pushSchema(db, [guarded], { allowLoss: [LOSS] });
+  await assertRejects(() => pushSchema(db, [guarded]), DatabaseError, LOSS);
+  await pushSchema(db, [guarded], { allowLoss: [LOSS] });
 });
 
 postgresTest("a view cannot bypass policies through a partition, a child or a parent", async () => {
@@ -217,7 +219,7 @@ postgresTest("a bypass is never committed while it waits for a later statement",
       await assertRejects(() => migrateUp(db, historyOf(...texts), options), Error, message);
       assertEquals(await seenByRed(db), "denied", texts.join());
     }
-    const status = await orm.migrationStatus(db, historyOf(...texts));
+    const status = await migrationStatus(db, historyOf(...texts));
     const applied = status.filter(({ state }) => state === "applied").map(({ name }) => name);
     assertEquals(reported, applied.slice(1));
   }
@@ -306,8 +308,8 @@ serverTest("`migrateDown()` needs consent to stop where a bypass is open", async
     { name: "0003_revoke", up: REVOKE, down: GRANT },
   ];
   await migrateUp(db, history);
-  await assertRejects(() => orm.migrateDown(db, history), DatabaseError, LOSS);
-  assertEquals(await orm.migrateDown(db, history, { steps: 2 }), ["0003_revoke", "0002_grant"]);
+  await assertRejects(() => migrateDown(db, history), DatabaseError, LOSS);
+  assertEquals(await migrateDown(db, history, { steps: 2 }), ["0003_revoke", "0002_grant"]);
   assertEquals(await seenByRed(db), "denied");
 });
 

@@ -5,6 +5,7 @@ import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import * as orm from "../../mod.ts";
+import { generateMigration, migrateUp, pushSchema, writeMigration } from "../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { running } from "./_test_untouched.ts";
 
@@ -34,17 +35,17 @@ async function startProject(written) {
   const url = await cluster.createDatabase();
   const db = orm.open(url);
   const migrations = [
-    await orm.generateMigration([], modelsOf(), "start", {}, db),
+    await generateMigration([], modelsOf(), "start", {}, db),
     { name: "0002_guards", up: written, down: "" },
   ];
-  await orm.migrateUp(db, migrations);
+  await migrateUp(db, migrations);
   return {
     url,
     db,
     migrations,
     async change(design) {
-      migrations.push(await orm.generateMigration(migrations, modelsOf(design), "x", {}, db));
-      await orm.migrateUp(db, migrations);
+      migrations.push(await generateMigration(migrations, modelsOf(design), "x", {}, db));
+      await migrateUp(db, migrations);
     },
     value: async (query) => Object.values((await db.run(orm.raw(query))).rows[0])[0],
     [Symbol.asyncDispose]: () => db.close(),
@@ -54,7 +55,7 @@ async function startProject(written) {
 /** Runs `migrate check` on some migrations, and returns the exit code and the output. */
 async function check(migrations, url, models) {
   using folder = temporaryFolder();
-  for (const migration of migrations) await orm.writeMigration(join(folder.path, "m"), migration);
+  for (const migration of migrations) await writeMigration(join(folder.path, "m"), migration);
 
   const flags = ["--database", url, "--dir", join(folder.path, "m")];
   if (models !== undefined) {
@@ -75,7 +76,7 @@ postgresTest("A generated migration and a push keep a view's options", async () 
   const migrated = await value(OPTIONS);
 
   await db.script(INVOKER);
-  await orm.pushSchema(db, modelsOf({ longest: 50 }));
+  await pushSchema(db, modelsOf({ longest: 50 }));
   assertEquals(migrated, "security_invoker=true");
   assertEquals(await value(OPTIONS), "security_invoker=true");
 });
@@ -174,16 +175,16 @@ postgresTest(
     await using db = orm.open(await cluster.createDatabase());
     const teams = orm.table("teams", { id: orm.text().primaryKey() });
     const usersWith = (team) => [teams, orm.table("users", { team })];
-    const start = await orm.generateMigration([], usersWith(orm.text()), "start", {}, db);
+    const start = await generateMigration([], usersWith(orm.text()), "start", {}, db);
     const models = usersWith(orm.text().references(() => teams.id));
-    const key = await orm.generateMigration([start], models, "key", {}, db);
+    const key = await generateMigration([start], models, "key", {}, db);
 
-    await orm.migrateUp(db, [start]);
+    await migrateUp(db, [start]);
     await db.script(`INSERT INTO users VALUES ('missing');
       ALTER TABLE users OWNER TO pg_monitor, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
       ALTER TABLE teams OWNER TO pg_monitor`);
     const asOwner = { ...key, up: `SET LOCAL ROLE pg_monitor;\n${key.up}` };
-    await assertRejects(() => orm.migrateUp(db, [start, asOwner]), Error, "violates foreign key");
+    await assertRejects(() => migrateUp(db, [start, asOwner]), Error, "violates foreign key");
     const { rows } = await db.run(
       orm.sql`SELECT relforcerowsecurity FROM pg_class WHERE relname = 'users'`,
     );
@@ -196,7 +197,7 @@ ifAllowed.test("`migrate check` does not claim that the migrations make a table 
   const url = `sqlite:${join(folder.path, "app.db")}`;
   const migrations = [{ name: "0001_start", up: "SELECT 1;", down: "" }];
   await using db = orm.open(url);
-  await orm.migrateUp(db, migrations);
+  await migrateUp(db, migrations);
   await db.createTables(orm.table("extra", { a: orm.integer() }));
 
   const models = 'export const extra = orm.table("extra", { a: orm.integer() });';
@@ -220,14 +221,14 @@ postgresTest(
   async () => {
     await using project = await startProject(OPEN_POLICY);
     const { db, migrations } = project;
-    const made = await orm.generateMigration(
+    const made = await generateMigration(
       migrations,
       modelsOf({ length: 40 }),
       "x",
       {},
       db,
     );
-    await orm.migrateUp(db, [...migrations, {
+    await migrateUp(db, [...migrations, {
       ...made,
       up: made.up.replace("tenant IS NOT NULL", OWN),
     }]);

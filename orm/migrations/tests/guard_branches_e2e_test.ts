@@ -1,21 +1,18 @@
 /** Branches of which one takes away the row-level security that the other relies on. */
 import { assertEquals, assertGreater, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
+import { findBranches, mergeMigrations } from "../mod.ts";
 import {
-  checkSchema,
   type Database,
   DatabaseError,
-  generateMigration,
   matchesSetting,
-  migrateDown,
-  migrateUp,
-  type Migration,
   open,
   policy,
   table,
   type TableBase,
   text,
 } from "../../mod.ts";
+import { checkSchema, generateMigration, migrateDown, migrateUp, type Migration } from "../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 
 /** A table with these policies. */
@@ -86,7 +83,7 @@ for (const { name, base, branches, merged } of SWITCHED_OFF) {
     const ours = await generateEach(generator, start, "a", branches[0]!);
     const theirs = await generateEach(generator, start, "b", branches[1]!);
     const both = [...start, ...ours, ...theirs].sort((a, b) => a.name < b.name ? -1 : 1);
-    const joined = [...both, (await orm.mergeMigrations(both, merged, "merge", {}, generator))!];
+    const joined = [...both, (await mergeMigrations(both, merged, "merge", {}, generator))!];
     const later = await generateEach(generator, joined, "later", [
       [...notesWith(["next"]), ...merged.slice(1)],
       [...notesWith([]), ...merged.slice(1)],
@@ -106,7 +103,7 @@ for (const { name, base, branches, merged } of SWITCHED_OFF) {
       assertEquals((await checkSchema(db, merged)).statements, []);
 
       await migrateUp(db, [...joined, ...later], options);
-      assertEquals(await orm.findBranches([...joined, ...later], db), undefined);
+      assertEquals(await findBranches([...joined, ...later], db), undefined);
     }
     assertGreater(refusals, 0);
   });
@@ -126,7 +123,7 @@ postgresTest("A migration may turn off row-level security whose uses it has all 
     notesWith(["own"]),
   ]);
 
-  assertEquals((await orm.findBranches([...both, ...later], db))?.conflicts, []);
+  assertEquals((await findBranches([...both, ...later], db))?.conflicts, []);
   await migrateUp(db, [...both, ...later], { allowLoss: true });
   assertEquals((await checkSchema(db, notesWith(["own"]))).statements, []);
 });
@@ -143,7 +140,7 @@ async function assertConflict(start: Migration[], branches: Migration[], merged:
   const options = { allowLoss: true };
   for (const first of branches) {
     await using db = open(await cluster.createDatabase());
-    const merge = (await orm.mergeMigrations(both, merged, "merge", {}, db))!;
+    const merge = (await mergeMigrations(both, merged, "merge", {}, db))!;
     await migrateUp(db, [...start, first], options);
     await assertRejects(() => migrateUp(db, both, options), DatabaseError, "one turns off the row");
 
@@ -165,7 +162,7 @@ postgresTest("Branches also conflict over a switch that was turned on by hand", 
 
   const line = [...start, branches[1]!];
   line.push(...await generateEach(db, line, "off", [off]));
-  assertEquals(await orm.findBranches(line, db), undefined);
+  assertEquals(await findBranches(line, db), undefined);
 });
 
 postgresTest(
@@ -178,10 +175,10 @@ postgresTest(
     await assertConflict([start!], [switchByHand("0002_a", "disable"), withBom], merged);
 
     const paused = [start!, switchByHand("0002_a", "disable", "enable"), shared!];
-    assertEquals((await orm.findBranches(paused, db))?.conflicts, []);
+    assertEquals((await findBranches(paused, db))?.conflicts, []);
     const line = [start!, shared!, switchByHand("0003_off", "disable")];
     line.push(...await generateEach(db, line, "on", [notesWith(["own", "shared", "third"])]));
-    assertEquals(await orm.findBranches(line, db), undefined);
+    assertEquals(await findBranches(line, db), undefined);
   },
 );
 
@@ -193,7 +190,7 @@ postgresTest("A branch that turned a switch off cannot be reverted under its mer
     ...await generateEach(db, start, "a", [notesWith([])]),
     ...await generateEach(db, start, "b", [notesWith(["own", "shared"])]),
   ];
-  history.push((await orm.mergeMigrations(history, notesWith(["shared"]), "merge", {}, db))!);
+  history.push((await mergeMigrations(history, notesWith(["shared"]), "merge", {}, db))!);
   await migrateUp(db, history, { allowLoss: true });
 
   await assertRejects(
@@ -283,8 +280,7 @@ for (const { name, base = [], open: opening, merged } of OPENINGS) {
       const up = await opening(generator, [...start, ...theirs], extra);
       theirs.push(typeof up === "string" ? { name: `000${theirs.length + 2}_b`, up } : up!);
       const both = [...start, ...ours, ...theirs];
-      const merge =
-        (await orm.mergeMigrations(both, [...merged, ...extra], "merge", {}, generator))!;
+      const merge = (await mergeMigrations(both, [...merged, ...extra], "merge", {}, generator))!;
 
       const options = { allowLoss: true };
       for (const first of [ours, theirs]) {

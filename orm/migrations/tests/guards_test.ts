@@ -2,19 +2,14 @@
 /** Row-level security, policies and view options in models, and what a migration restores. */
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as orm from "../../mod.ts";
+import { findBranches, introspect, mergeMigrations, modelSource, type Renames } from "../mod.ts";
 import {
   allowUnguarded,
-  checkSchema,
   type Database,
   DatabaseError,
-  generateMigration,
   matchesSetting,
-  migrateDown,
-  migrateUp,
-  type Migration,
   open,
   policy,
-  pushSchema,
   raw,
   sql,
   table,
@@ -22,6 +17,14 @@ import {
   text,
   view,
 } from "../../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateDown,
+  migrateUp,
+  type Migration,
+  pushSchema,
+} from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { modelsIn } from "../../testdata/round_trip.ts";
 import { compareGuards } from "../check/check_database.ts";
@@ -74,7 +77,7 @@ async function extend(
   db: Database,
   history: Migration[],
   design: Design,
-  renames: orm.Renames = {},
+  renames: Renames = {},
 ) {
   history.push((await generateMigration(history, modelsOf(design), "step", renames, db))!);
   return history;
@@ -152,12 +155,12 @@ postgresTest("A merge settles a policy that two branches have changed", async ()
     (await generateMigration([start!], modelsOf({ setting }), setting.slice(4), {}, db))!;
   const history = [start!, await branch("app.a"), await branch("app.b")];
   assertEquals(
-    (await orm.findBranches(history, db))?.conflicts.map(({ reason }) => reason),
+    (await findBranches(history, db))?.conflicts.map(({ reason }) => reason),
     ["both change the policy own of tickets"],
   );
 
   const models = modelsOf({ setting: "app.a" });
-  history.push((await orm.mergeMigrations(history, models, "merge", {}, db))!);
+  history.push((await mergeMigrations(history, models, "merge", {}, db))!);
   await migrateUp(db, history, { allowLoss: ["guard tickets: changed policy own"] });
   assertEquals((await checkSchema(db, models)).statements, []);
 });
@@ -202,11 +205,11 @@ serverTest("A new type keeps what only the database has", async () => {
     GRANT SELECT ON report TO PUBLIC; COMMENT ON POLICY own ON tickets IS 'kept';
     CREATE INDEX by_low ON tickets (low); ALTER TABLE tickets ALTER low SET NOT NULL;
     ALTER POLICY own ON tickets USING (tenant = 'red')`);
-  const before = await orm.introspect(db);
+  const before = await introspect(db);
 
   await migrateUp(db, await extend(db, history, { more, type: "varchar(40)" }));
   await migrateDown(db, history, { allowLoss: true });
-  assertEquals(await orm.introspect(db), before);
+  assertEquals(await introspect(db), before);
   const query = `SELECT has_table_privilege('public', 'report', 'SELECT') AS granted,
     obj_description(oid, 'pg_policy') FROM pg_policy`;
   assertEquals(await valuesOf(db, query), [true, "kept"]);
@@ -262,9 +265,9 @@ postgresTest("`modelSource()` declares the guards if it is asked to", async () =
   await db.script(`CREATE TABLE policy (a text); ALTER VIEW listed SET (check_option = local);
     CREATE POLICY "it's" ON policy AS RESTRICTIVE FOR UPDATE TO pg_monitor
       USING (a <> ') WITH CHECK (') WITH CHECK (a IN (SELECT tenant FROM listed))`);
-  assertEquals(orm.modelSource(await orm.introspect(db)).includes("policies"), false);
+  assertEquals(modelSource(await introspect(db)).includes("policies"), false);
 
-  const source = orm.modelSource(await orm.introspect(db, { views: true }), { guards: true });
+  const source = modelSource(await introspect(db, { views: true }), { guards: true });
   const models = await modelsIn(
     source.replace("@groundwork/std/orm", import.meta.resolve("../../mod.ts")),
   );
@@ -272,7 +275,7 @@ postgresTest("`modelSource()` declares the guards if it is asked to", async () =
 
   await using copy = open(await cluster.createDatabase());
   await copy.createTables(...models);
-  assertEquals((await orm.introspect(copy)).others, (await orm.introspect(db)).others);
+  assertEquals((await introspect(copy)).others, (await introspect(db)).others);
 });
 
 Deno.test("SQLite refuses guards unless the program allows it to go without", async () => {

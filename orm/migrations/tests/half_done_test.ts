@@ -1,16 +1,13 @@
 /** A migration that fails leaves nothing, or is dirty. No statement of it runs twice. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { type Database, DatabaseError, open, sql } from "../../mod.ts";
 import {
-  type Database,
-  DatabaseError,
   describeMigrations,
   migrateDown,
   migrateUp,
   type Migration,
   migrationStatus,
-  open,
-  sql,
-} from "../../mod.ts";
+} from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 

@@ -1,23 +1,26 @@
 /** A migration removes only what a model once declared. */
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import * as orm from "../../mod.ts";
+import { introspect, mergeMigrations, migrationStatus } from "../mod.ts";
 import {
-  checkSchema,
   type Database,
   DatabaseError,
   desc,
   enumeration,
-  generateMigration,
   integer,
-  migrateDown,
-  migrateUp,
-  type Migration,
-  pushSchema,
   sql,
   table,
   type TableBase,
   text,
 } from "../../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateDown,
+  migrateUp,
+  type Migration,
+  pushSchema,
+} from "../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { compareWithModels } from "../check/check_database.ts";
 
@@ -159,7 +162,7 @@ onBoth("`mergeMigrations()` keeps rules that were written by hand before the for
   }
   history.push(...branches);
 
-  history.push((await orm.mergeMigrations(history, sized("l"), "merge", {}, db))!);
+  history.push((await mergeMigrations(history, sized("l"), "merge", {}, db))!);
   await migrateUp(db, history);
   await assertRules(db);
 });
@@ -173,7 +176,7 @@ onBoth("`migrateUp()` names every loss before it applies anything", async (db) =
   await db.script("INSERT INTO variants (sku, stock) VALUES ('a', 1)");
   const losses = "column variants.b; column variants.a";
   await assertRejects(() => migrateUp(db, history), DatabaseError, losses);
-  const states = (await orm.migrationStatus(db, history)).map(({ state }) => state);
+  const states = (await migrationStatus(db, history)).map(({ state }) => state);
   assertEquals(states, ["applied", "pending", "pending"]);
 });
 
@@ -241,8 +244,7 @@ const INDEXED = productsWith((t) => [
 
 onBoth("Models declare indexes with a method, an expression, an order and more", async (db) => {
   const history: Migration[] = [];
-  const indexes =
-    async () => [...(await orm.introspect(db)).tables.get("products")!.indexes.values()];
+  const indexes = async () => [...(await introspect(db)).tables.get("products")!.indexes.values()];
   await advance(db, history, productsWith(() => []));
   const added = (await generateMigration(history, INDEXED, "indexes", {}, db))!;
   history.push(added);

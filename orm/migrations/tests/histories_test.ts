@@ -4,6 +4,7 @@ import "../../../servers/postgres/mod.ts"; // Without it, the engine needs --all
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import * as orm from "../../mod.ts";
+import { checkSchema, generateMigration, migrateUp, type Migration } from "../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 
 interface Design {
@@ -69,10 +70,10 @@ async function runHistory(seed: number): Promise<string[]> {
   const pick = randomIntegers(seed);
   await using db = orm.open(await cluster.createDatabase());
   const readFile = () => db.query(orm.sql`SELECT pg_relation_filenode('invoices')::text AS file`);
-  const history: orm.Migration[] = [];
+  const history: Migration[] = [];
   const advance = async (design: Design) => {
-    history.push((await orm.generateMigration(history, [buildModel(design)], "step", {}, db))!);
-    await orm.migrateUp(db, history, { allowLoss: true });
+    history.push((await generateMigration(history, [buildModel(design)], "step", {}, db))!);
+    await migrateUp(db, history, { allowLoss: true });
   };
 
   let design = START;
@@ -88,10 +89,10 @@ async function runHistory(seed: number): Promise<string[]> {
     const [after] = await readFile();
     if (!edit.rewrites && before!.file !== after!.file) faults.push(`rewrote to ${edit.name}`);
   }
-  faults.push(...(await orm.checkSchema(db, [buildModel(design)])).statements);
+  faults.push(...(await checkSchema(db, [buildModel(design)])).statements);
 
   await using empty = orm.open(await cluster.createDatabase());
-  await orm.migrateUp(empty, history).catch(({ message }) => faults.push(message));
+  await migrateUp(empty, history).catch(({ message }) => faults.push(message));
   return faults;
 }
 

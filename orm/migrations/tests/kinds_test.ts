@@ -3,9 +3,17 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import * as orm from "../../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateDown,
+  migrateUp,
+  type Migration,
+  pushSchema,
+} from "../mod.ts";
 import { modelsIn, sourceOf } from "../../testdata/round_trip.ts";
 
-const { checkSchema, DatabaseError, generateMigration, memory, migrateUp, table } = orm;
+const { DatabaseError, memory, table } = orm;
 
 const DAY = "2024-03-01";
 const ISO = `${DAY}T00:00:00.000Z`;
@@ -66,7 +74,7 @@ async function change(from: orm.ColumnBuilder, to: orm.ColumnBuilder, value: unk
   await using db = memory();
   await db.createTables(before);
   await db.insert(before).values([{ value }, { value: null }] as never).run();
-  const statements = await orm.pushSchema(db, [after], { allowLoss: true }).catch((error) => {
+  const statements = await pushSchema(db, [after], { allowLoss: true }).catch((error) => {
     assertEquals([error.code, error.message.slice(0, 22)], ["bad_value", "Cannot convert t.value"]);
   });
   assert(statements?.length !== 0, "The change was not noticed");
@@ -126,7 +134,7 @@ const [seconds, milliseconds] = [model(KINDS.seconds![0]), model(KINDS.milliseco
 Deno.test("`generateMigration()` follows the kind of an added and renamed column, up and down", async () => {
   const id = orm.integer();
   const last = table("t", { id, value: KINDS.milliseconds![0] });
-  const history: orm.Migration[] = [];
+  const history: Migration[] = [];
   await using db = memory();
   for (const one of [table("t", { id }), table("t", { id, at: KINDS.seconds![0] })]) {
     history.push((await generateMigration(history, [one], "step"))!);
@@ -138,8 +146,8 @@ Deno.test("`generateMigration()` follows the kind of an added and renamed column
   assertEquals(await db.select().from(last).find(), [{ id: null, value: MOMENT }]);
   assertEquals((await checkSchema(db, [last])).statements, []);
   assertEquals(await generateMigration(history, [last], "none"), undefined);
-  await assertRejects(() => orm.migrateDown(db, history), DatabaseError, "milliseconds to seconds");
-  await orm.migrateDown(db, history, { allowLoss: true });
+  await assertRejects(() => migrateDown(db, history), DatabaseError, "milliseconds to seconds");
+  await migrateDown(db, history, { allowLoss: true });
   assertEquals(await db.query(orm.sql`SELECT at FROM t`), [{ at: 1_709_251_200 }]);
 });
 
@@ -162,7 +170,7 @@ Deno.test("A table that records no kinds needs no migration until its old kind i
   await migrateUp(db, history);
   assertEquals(await db.select().from(milliseconds).find(), [{ value: MOMENT }]);
   assert(await generateMigration(history, [seconds], "noticed"));
-  await orm.migrateDown(db, history, { allowLoss: true });
+  await migrateDown(db, history, { allowLoss: true });
   assertEquals(await db.select().from(seconds).find(), [{ value: MOMENT }]);
 });
 

@@ -3,22 +3,12 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import {
-  adoptDatabase,
-  checkSchema,
   type Database,
   DatabaseError,
-  describeMigrations,
   enumeration,
-  generateMigration,
   gte,
   integer,
-  introspect,
-  migrateDown,
-  migrateUp,
-  type Migration,
   open,
-  pushSchema,
-  type Renames,
   sql,
   table,
   type TableBase,
@@ -26,6 +16,18 @@ import {
   text,
   view,
 } from "../../mod.ts";
+import {
+  adoptDatabase,
+  checkSchema,
+  describeMigrations,
+  generateMigration,
+  introspect,
+  migrateDown,
+  migrateUp,
+  type Migration,
+  pushSchema,
+  type Renames,
+} from "../mod.ts";
 import { cluster, serverTest, slowServerTest } from "../../postgres/_test_cluster.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 import released from "../../testdata/released_migrations.json" with { type: "json" };

@@ -5,15 +5,22 @@ import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { fillModels, randomModels } from "../../testdata/random_models.ts";
 import {
-  checkSchema,
   type Database,
   DatabaseError,
-  describeModels,
-  diffSchemas,
   enumeration,
-  generateMigration,
   identifier,
   integer,
+  open,
+  sql,
+  table,
+  type TableBase,
+  text,
+} from "../../mod.ts";
+import {
+  checkSchema,
+  describeModels,
+  diffSchemas,
+  generateMigration,
   introspect,
   migrateDown,
   migrateUp,
@@ -21,14 +28,9 @@ import {
   migrationStatus,
   migrationText,
   modelSource,
-  open,
   pushSchema,
   type SchemaDescription,
-  sql,
-  table,
-  type TableBase,
-  text,
-} from "../../mod.ts";
+} from "../mod.ts";
 import { fingerprint } from "../schema/introspect.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 

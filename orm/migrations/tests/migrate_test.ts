@@ -11,15 +11,22 @@ import {
 } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import {
-  checkSchema,
   DatabaseError,
+  identifier,
+  integer,
+  memory,
+  sql,
+  sqlite,
+  table,
+  type TableBase,
+  text,
+} from "../../mod.ts";
+import {
+  checkSchema,
   describeModels,
   diffSchemas,
   generateMigration,
-  identifier,
-  integer,
   introspect,
-  memory,
   migrateDown,
   migrateUp,
   type Migration,
@@ -27,13 +34,8 @@ import {
   migrationText,
   modelSource,
   readMigrations,
-  sql,
-  sqlite,
-  table,
-  type TableBase,
-  text,
   writeMigration,
-} from "../../mod.ts";
+} from "../mod.ts";
 import { fingerprint } from "../schema/introspect.ts";
 import { migrateAndDie } from "../../testdata/migrate_victim.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";

@@ -2,6 +2,7 @@
 /** The names of migrations and of indexes. */
 import { assertEquals, assertRejects } from "@std/assert";
 import * as orm from "../../mod.ts";
+import { generateMigration, introspect, mergeMigrations, migrateUp, pushSchema } from "../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 
 postgresTest("Two long default names of indexes stay apart", async () => {
@@ -16,12 +17,12 @@ postgresTest("Two long default names of indexes stay apart", async () => {
       indexes: lasts.map((last) => ({ columns: [t.organization_id, t.invited_email, t[last]] })),
     }));
   await using db = orm.open(await cluster.createDatabase());
-  await orm.pushSchema(db, [modelWith("b")]);
-  await orm.pushSchema(db, [modelWith("a", "b")]);
+  await pushSchema(db, [modelWith("b")]);
+  await pushSchema(db, [modelWith("a", "b")]);
 
-  const [{ indexes }] = (await orm.introspect(db)).tables.values();
+  const [{ indexes }] = (await introspect(db)).tables.values();
   assertEquals(indexes.size, 2);
-  assertEquals(await orm.pushSchema(db, [modelWith("b", "a")]), []);
+  assertEquals(await pushSchema(db, [modelWith("b", "a")]), []);
   assertEquals(
     indexes.has("organization_membership_invitations_organization_id_invited_ema"),
     true,
@@ -30,14 +31,14 @@ postgresTest("Two long default names of indexes stay apart", async () => {
 
 Deno.test("A migration without a title is named `merge` or `changes`", async () => {
   const models = [orm.table("t", { a: orm.text() })];
-  assertEquals((await orm.mergeMigrations([], models)).name, "0001_merge");
-  assertEquals((await orm.generateMigration([], models)).name, "0001_changes");
+  assertEquals((await mergeMigrations([], models)).name, "0001_merge");
+  assertEquals((await generateMigration([], models)).name, "0001_changes");
 });
 
 Deno.test("A migration without `up` is refused by its name", async () => {
   await using db = orm.memory();
   await assertRejects(
-    () => orm.migrateUp(db, [{ name: "0001_a", down: "" }]),
+    () => migrateUp(db, [{ name: "0001_a", down: "" }]),
     Error,
     'Migration 0001_a needs the field "up", with its SQL',
   );

@@ -3,22 +3,24 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import {
-  checkSchema,
   type Database,
   DatabaseError,
-  describeMigrations,
-  generateMigration,
   integer,
   memory,
-  migrateUp,
-  migrationStatus,
   numeric,
-  pushSchema,
   sql,
   sqlite,
   table,
   text,
 } from "../../mod.ts";
+import {
+  checkSchema,
+  describeMigrations,
+  generateMigration,
+  migrateUp,
+  migrationStatus,
+  pushSchema,
+} from "../mod.ts";
 import { migrateAndDie } from "../../testdata/migrate_victim.ts";
 
 const ROWS = IS_SOAK ? 1_000_000 : 2_000;

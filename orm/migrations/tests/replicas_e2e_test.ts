@@ -3,7 +3,8 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { migrateUp, open, sql } from "../../mod.ts";
+import { open, sql } from "../../mod.ts";
+import { migrateUp } from "../mod.ts";
 import { directAndPooledTest, pooledTest } from "../../postgres/_test_pooled.ts";
 
 const MIGRATIONS = Object.entries({
@@ -77,7 +78,8 @@ directAndPooledTest("A replica waits for another's index, and says so", async (u
 
 directAndPooledTest("The lock ends with a replica that is killed", async (url, directUrl) => {
   await using db = open(directUrl);
-  const source = `import { migrateUp, open } from "${import.meta.resolve("../../mod.ts")}";
+  const source = `import { open } from "${import.meta.resolve("../../mod.ts")}";
+    import { migrateUp } from "${import.meta.resolve("../mod.ts")}";
     await migrateUp(open("${url}"), [{ name: "0001_a", up: "SELECT pg_sleep(900);", down: "" }]);`;
   const child = new Deno.Command(Deno.execPath(), { args: ["eval", ...STD_FLAGS, source] }).spawn();
   await untilRunning(db, "SELECT pg_sleep");

@@ -1,10 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
+import { checkSchema, generateMigration, migrateDown, migrateUp, pushSchema } from "../mod.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 import { sourceOf } from "../../testdata/round_trip.ts";
 
-const { checkSchema, DatabaseError, memory, numeric, pushSchema, table, varchar } = orm;
+const { DatabaseError, memory, numeric, table, varchar } = orm;
 
 const model = (value, name = "t") => table(name, { value });
 const valuesOf = async (db, from) => (await db.select().from(from).find()).map((row) => row.value);
@@ -43,19 +44,19 @@ databaseTest("A migration gives every value its column's new scale or length", a
 
 Deno.test("A unique decimal stays unique when its scale changes, up and down", async () => {
   const [before, after] = [model(numeric(10, 2).unique()), model(numeric(12, 4).unique())];
-  const history = [await orm.generateMigration([], [before], "first")];
+  const history = [await generateMigration([], [before], "first")];
   await using db = memory();
-  await orm.migrateUp(db, history);
+  await migrateUp(db, history);
   await db.insert(before).values({ value: "1.5" });
 
-  history.push(await orm.generateMigration(history, [after], "wider"));
-  await orm.migrateUp(db, history);
+  history.push(await generateMigration(history, [after], "wider"));
+  await migrateUp(db, history);
   const error = await assertRejects(() => db.insert(after).values({ value: "1.5" }).run());
   assertEquals(error.code, "unique");
-  assertEquals(await orm.generateMigration(history, [after], "none"), undefined);
+  assertEquals(await generateMigration(history, [after], "none"), undefined);
   assertStringIncludes(await sourceOf(db), "value: numeric(12, 4)");
 
-  await orm.migrateDown(db, history, { allowLoss: true });
+  await migrateDown(db, history, { allowLoss: true });
   assertEquals(await valuesOf(db, before), ["1.50"]);
 });
 
@@ -93,7 +94,7 @@ const FIRST_VERSION = [{
 Deno.test("A table that records no sizes differs from its model only if its rows do", async () => {
   const sized = (precision, scale) => [model(numeric(precision, scale).unique())];
   await using db = memory();
-  await orm.migrateUp(db, FIRST_VERSION);
+  await migrateUp(db, FIRST_VERSION);
   await db.script("INSERT INTO t VALUES ('1.25'), (NULL)");
 
   assertEquals((await checkSchema(db, sized(10, 2))).statements, []);
@@ -107,11 +108,11 @@ Deno.test("A table that records no sizes differs from its model only if its rows
 Deno.test("`generateMigration()` records a missing size, and rounds only if told of the old kind", async () => {
   const narrow = model(numeric(10, 1).unique());
   await using db = memory();
-  await orm.migrateUp(db, FIRST_VERSION);
+  await migrateUp(db, FIRST_VERSION);
   await db.script("INSERT INTO t VALUES ('1.25')");
   const migrate = async (renames) => {
-    const next = await orm.generateMigration(FIRST_VERSION, [narrow], "sizes", renames);
-    await orm.migrateUp(db, [...FIRST_VERSION, next], { allowLoss: true });
+    const next = await generateMigration(FIRST_VERSION, [narrow], "sizes", renames);
+    await migrateUp(db, [...FIRST_VERSION, next], { allowLoss: true });
   };
 
   const refusal = "Cannot convert t.value to numeric(10,1): it holds 1.25";

@@ -4,6 +4,7 @@ import { isInstalled } from "../../../_internal/testing/programs.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import * as orm from "../../mod.ts";
+import { describeModels, diffSchemas, introspect, migrateUp, migrationText } from "../mod.ts";
 import { identifier, raw, sql, table, text } from "../../mod.ts";
 import { fillModels, randomModels } from "../../testdata/random_models.ts";
 
@@ -44,9 +45,9 @@ async function makeFile(path: string, seed: number): Promise<void> {
   await using db = orm.sqlite(path);
   await fillModels(db, before);
 
-  const target = await orm.describeModels([...after, accounts]);
-  const up = orm.migrationText(await orm.diffSchemas(await orm.introspect(db), target));
-  await orm.migrateUp(db, [{ name: "0001", up, down: "" }], { allowLoss: true });
+  const target = await describeModels([...after, accounts]);
+  const up = migrationText(await diffSchemas(await introspect(db), target));
+  await migrateUp(db, [{ name: "0001", up, down: "" }], { allowLoss: true });
   await db.insert(accounts).values({ email: "ada@a.example", price: "1.50" }).run();
 }
 

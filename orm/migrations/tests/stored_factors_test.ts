@@ -2,13 +2,14 @@
 /** Definitions with a factor, after a first migration whose SQL has the factor in the stored unit. */
 import { assertEquals } from "@std/assert";
 import * as orm from "../../mod.ts";
+import { generateMigration } from "../mod.ts";
 import { MODELS_WITH_FACTORS } from "../../testdata/models_with_factors.ts";
 import FIRST_MIGRATIONS from "../../testdata/models_with_factors.json" with { type: "json" };
 
 const CONVERTED = ["cents", "twoColumns"];
 
 function nextMigration(name) {
-  return orm.generateMigration([FIRST_MIGRATIONS[name]], MODELS_WITH_FACTORS[name](orm));
+  return generateMigration([FIRST_MIGRATIONS[name]], MODELS_WITH_FACTORS[name](orm));
 }
 
 Deno.test("a factor that its mapping leaves as it is needs no migration", async () => {

@@ -13,6 +13,13 @@ import {
   unpackFixture,
 } from "../../../_internal/testing/store/fixtures.ts";
 import * as orm from "../../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateUp,
+  readMigrations,
+  writeMigration,
+} from "../mod.ts";
 
 const FIXTURES = {
   folder: new URL("../../testdata/folders/sqlite_projects/", import.meta.url),
@@ -42,9 +49,9 @@ const openIn = (folder) => orm.open(`sqlite:${join(folder, "app.db")}`);
 async function migrate(db, folder, model, title) {
   const path = join(folder, "migrations");
   Deno.mkdirSync(path, { recursive: true });
-  const next = await orm.generateMigration(await orm.readMigrations(path), [model], title);
-  await orm.writeMigration(path, next);
-  return await orm.migrateUp(db, await orm.readMigrations(path));
+  const next = await generateMigration(await readMigrations(path), [model], title);
+  await writeMigration(path, next);
+  return await migrateUp(db, await readMigrations(path));
 }
 
 recordFixtures("migrations", async () => {
@@ -70,7 +77,7 @@ ifAllowed.test("a stored SQLite project keeps its rows and its history, and migr
 
     await using db = openIn(folder.path);
     assertEquals(await db.select().from(later).find(), ROWS.map((row) => ({ ...row, age: null })));
-    assertEquals((await orm.checkSchema(db, [later])).statements, []);
+    assertEquals((await checkSchema(db, [later])).statements, []);
   }));
 
 Deno.test("`page()` goes on from a cursor of format 1", async () => {

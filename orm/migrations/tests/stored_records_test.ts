@@ -15,6 +15,14 @@ import {
   unpackFixture,
 } from "../../../_internal/testing/store/fixtures.ts";
 import * as orm from "../../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateUp,
+  migrationStatus,
+  readMigrations,
+  writeMigration,
+} from "../mod.ts";
 import { cluster, findPrograms, postgresTest } from "../../postgres/_test_cluster.ts";
 
 const RULES = {
@@ -43,8 +51,8 @@ function variantsWith(checks, hasIndex) {
 }
 
 async function generate(path, model, title, options) {
-  const next = await orm.generateMigration(await orm.readMigrations(path), [model], title, options);
-  await orm.writeMigration(path, next);
+  const next = await generateMigration(await readMigrations(path), [model], title, options);
+  await writeMigration(path, next);
 }
 
 recordFixtures("declared rules", async () => {
@@ -52,7 +60,7 @@ recordFixtures("declared rules", async () => {
   const path = join(folder.path, "migrations");
   fs.mkdirSync(path);
   await generate(path, variantsWith(["in_stock", "small"], true), "start");
-  await orm.writeMigration(path, {
+  await writeMigration(path, {
     name: "0002_by_hand",
     up: BY_HAND,
     down: "DROP INDEX one_name;",
@@ -61,7 +69,7 @@ recordFixtures("declared rules", async () => {
 
   // The last migration stays pending.
   const db = orm.open(`sqlite:${join(folder.path, "app.db")}`);
-  await orm.migrateUp(db, (await orm.readMigrations(path)).slice(0, -1));
+  await migrateUp(db, (await readMigrations(path)).slice(0, -1));
   await db.script("INSERT INTO variants VALUES ('a', 'Tea', 5)");
   await db.close();
   saveFixture(newFixture(RULES), packFolder(folder.path));
@@ -73,7 +81,7 @@ ifAllowed.test("stored records let a model remove its own rules, and keep those 
     unpackFixture(fixture, folder.path);
     const path = join(folder.path, "migrations");
     await using db = orm.open(`sqlite:${join(folder.path, "app.db")}`);
-    const migrate = async () => await orm.migrateUp(db, await orm.readMigrations(path));
+    const migrate = async () => await migrateUp(db, await readMigrations(path));
     const plain = variantsWith([], false);
     const insert = (sku, name, stock) => db.insert(plain).values({ sku, name, stock }).run();
 
@@ -124,8 +132,8 @@ recordFixtures("killed blocks", async () => {
   using folder = temporaryFolder();
   const url = await cluster.createDatabase();
   await using db = orm.open(url);
-  await orm.migrateUp(db, [START], { allowLoss: [ACCEPTED] });
-  await assertRejects(() => orm.migrateUp(db, [START, KILLED]), orm.DatabaseError);
+  await migrateUp(db, [START], { allowLoss: [ACCEPTED] });
+  await assertRejects(() => migrateUp(db, [START, KILLED]), orm.DatabaseError);
 
   const args = ["--column-inserts", "--no-owner", url];
   const dump = execFileSync(join(findPrograms(), "pg_dump"), args, { encoding: "utf8" });
@@ -149,11 +157,11 @@ postgresTest(
       };
 
       const corrected = [START, { ...KILLED, up: "-- no transaction\nSELECT 1;" }];
-      const states = await orm.migrationStatus(db, [START, KILLED]);
+      const states = await migrationStatus(db, [START, KILLED]);
       assertEquals(states.map(({ state }) => state), ["applied", "dirty"]);
       assertEquals(await findReadableViews(), ["accepted", "opened"]);
 
-      const resume = () => orm.migrateUp(db, corrected, { resume: true });
+      const resume = () => migrateUp(db, corrected, { resume: true });
       await assertRejects(
         resume,
         orm.DatabaseError,
@@ -182,7 +190,7 @@ recordFixtures("declared guards", async () => {
   using folder = temporaryFolder();
   await using db = orm.open(await cluster.createDatabase());
   const next = (history, models, title, options = {}) =>
-    orm.generateMigration(history, models, title, options, db);
+    generateMigration(history, models, title, options, db);
   const notes = guardedTable("notes", []);
 
   const start = await next([], [notes], "start");
@@ -195,7 +203,7 @@ recordFixtures("declared guards", async () => {
   history.push(await next(history, [archive, notes, tags], "replace", renames));
   history.push(await next(history, GUARDED, "guard"));
 
-  for (const migration of history) await orm.writeMigration(folder.path, migration);
+  for (const migration of history) await writeMigration(folder.path, migration);
   saveFixture(newFixture(GUARDS), packFolder(folder.path));
 });
 
@@ -213,14 +221,14 @@ postgresTest(
         return access;
       };
 
-      const history = await orm.readMigrations(folder.path);
-      await orm.migrateUp(db, history);
-      assertEquals((await orm.checkSchema(db, GUARDED)).statements, []);
+      const history = await readMigrations(folder.path);
+      await migrateUp(db, history);
+      assertEquals((await checkSchema(db, GUARDED)).statements, []);
       assertEquals(await readAccess(), { guarded: "archive,notes", granted: true });
 
       const models = [archive, guardedTable("notes", []), tags];
-      const opening = await orm.generateMigration(history, models, "open", {}, db);
-      await orm.migrateUp(db, [...history, opening], { allowLoss: true });
+      const opening = await generateMigration(history, models, "open", {}, db);
+      await migrateUp(db, [...history, opening], { allowLoss: true });
       assertEquals(await readAccess(), { guarded: "archive", granted: false });
     }),
 );

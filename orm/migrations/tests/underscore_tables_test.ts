@@ -2,6 +2,7 @@
 /** Migrations beside a table whose name starts with an underscore. */
 import { assertEquals } from "@std/assert";
 import * as orm from "../../mod.ts";
+import { generateMigration, migrateUp } from "../mod.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 
 const jobsOf = (more = {}) =>
@@ -14,8 +15,8 @@ const jobsOf = (more = {}) =>
 /** Generates and applies a migration that adds a table, and returns the columns of `_jobs`. */
 const addUsers = async (db, history) => {
   const models = [jobsOf(), orm.table("users", { name: orm.text() })];
-  const next = await orm.generateMigration(history, models, "users", {}, db);
-  await orm.migrateUp(db, [...history, next], { allowLoss: true });
+  const next = await generateMigration(history, models, "users", {}, db);
+  await migrateUp(db, [...history, next], { allowLoss: true });
   await db.insert(jobsOf()).values({ name: "mail" }).run();
   return (await db.run(orm.sql`SELECT * FROM _jobs`)).columns;
 };
@@ -44,7 +45,7 @@ databaseTest(
 );
 
 databaseTest("A migration drops a column from a generated table with an underscore", async (db) => {
-  const first = await orm.generateMigration(
+  const first = await generateMigration(
     [],
     [jobsOf({ note: orm.text() })],
     "jobs",

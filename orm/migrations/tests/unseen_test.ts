@@ -2,10 +2,21 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import * as orm from "../../mod.ts";
+import {
+  checkSchema,
+  findBranches,
+  generateMigration,
+  mergeMigrations,
+  migrateDown,
+  migrateUp,
+  type Migration,
+  pushSchema,
+  type Renames,
+} from "../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 
-const { DatabaseError, enumeration, integer, migrateDown, migrateUp, sql, text } = orm;
+const { DatabaseError, enumeration, integer, sql, text } = orm;
 const LOSSY = { allowLoss: true };
 
 /** The engine takes much longer than PostgreSQL to describe a schema, so only `soak` uses it. */
@@ -15,16 +26,16 @@ const branchTest = (name: string, run: (db: orm.Database) => Promise<void>) =>
 const modelOf = (columns: orm.ColumnMap, name = "t") => [
   orm.table(name, { id: integer().primaryKey(), ...columns }),
 ];
-const byHand = (name: string, up: string, down = ""): orm.Migration => ({ name, up, down });
+const byHand = (name: string, up: string, down = ""): Migration => ({ name, up, down });
 
 async function generate(
   db: orm.Database,
-  migrations: orm.Migration[],
+  migrations: Migration[],
   title: string,
   columns: orm.ColumnMap,
-  renames: orm.Renames = {},
-): Promise<orm.Migration> {
-  return (await orm.generateMigration(migrations, modelOf(columns), title, renames, db))!;
+  renames: Renames = {},
+): Promise<Migration> {
+  return (await generateMigration(migrations, modelOf(columns), title, renames, db))!;
 }
 
 /** Generates a start, and a migration on each of two branches. */
@@ -38,7 +49,7 @@ async function fork(db: orm.Database, ...[base, a, b]: orm.ColumnMap[]) {
 }
 
 async function assertColumns(db: orm.Database, columns: orm.ColumnMap): Promise<void> {
-  assertEquals((await orm.checkSchema(db, modelOf(columns))).statements, []);
+  assertEquals((await checkSchema(db, modelOf(columns))).statements, []);
 }
 
 const REBUILD = `CREATE TABLE t2 (id INTEGER PRIMARY KEY, a TEXT, r TEXT CHECK (r IN ('x', 'z')));
@@ -61,7 +72,7 @@ for (const [what, edit] of Object.entries(EDITS)) {
 
       const all = [start, a, { ...b, name, up: edit(b.up) }];
       await assertRejects(() => migrateUp(db, all, LOSSY), DatabaseError, "the column t.ca");
-      assertEquals((await orm.findBranches(all, db))?.toReplace, [name]);
+      assertEquals((await findBranches(all, db))?.toReplace, [name]);
       assertEquals(await db.query(sql`SELECT ca FROM t`), [{ ca: "keep" }]);
     });
   }
@@ -200,13 +211,13 @@ branchTest("`mergeMigrations()` repeats the renames of the migrations it replace
   const a = await generate(db, [start], "a", { a: text().notNull() });
   const b = await generate(db, [start], "b", { b: text() }, { columns: { "t.a": "b" } });
   const renames = { tables: { t: "u" }, columns: { "u.b": "c" } };
-  const c = await orm.generateMigration([start, b], modelOf({ c: text() }, "u"), "c", renames, db);
+  const c = await generateMigration([start, b], modelOf({ c: text() }, "u"), "c", renames, db);
   await migrateUp(db, [start]);
   await db.script("INSERT INTO t VALUES (1, 'keep')");
 
   const models = modelOf({ c: text().notNull() }, "u");
   const replace = [b.name, c!.name];
-  const merge = await orm.mergeMigrations([start, a, b, c!], models, "merge", {}, db, { replace });
+  const merge = await mergeMigrations([start, a, b, c!], models, "merge", {}, db, { replace });
   await migrateUp(db, [start, a, merge!]);
   assertEquals(await db.query(sql`SELECT c FROM u`), [{ c: "keep" }]);
 });
@@ -218,7 +229,7 @@ Deno.test("`mergeMigrations()` says how to add a required column that took two m
   const all = [start, a, b, await generate(db, [start, b], "c", columns)];
   const replace = ["0002_b", "0003_c"];
   await assertRejects(
-    () => orm.mergeMigrations(all, modelOf(columns), "merge", {}, db, { replace }),
+    () => mergeMigrations(all, modelOf(columns), "merge", {}, db, { replace }),
     DatabaseError,
     "Merge without its notNull()",
   );
@@ -230,26 +241,26 @@ branchTest("`mergeMigrations()` keeps an index that a branch has added by hand",
   });
   const index = byHand("0002_index", "CREATE UNIQUE INDEX one_a ON t (a);");
   const models = modelOf({ a: text().default("a") });
-  const record = await orm.mergeMigrations([start, a, index], models, "merge", {}, db);
+  const record = await mergeMigrations([start, a, index], models, "merge", {}, db);
   assertEquals(record?.up.replace(/^-- generated .*\n/, ""), "-- joins: 0002_a, 0002_index\n");
 
   const all = [start, a, b, index];
-  await migrateUp(db, [...all, (await orm.mergeMigrations(all, models, "merge", {}, db))!]);
-  assertEquals((await orm.checkSchema(db, models)).statements, ['DROP INDEX "one_a"']);
+  await migrateUp(db, [...all, (await mergeMigrations(all, models, "merge", {}, db))!]);
+  assertEquals((await checkSchema(db, models)).statements, ['DROP INDEX "one_a"']);
 });
 
 postgresTest("`generateMigration()` tells two checks with the same condition apart", async () => {
   await using db = orm.open(await cluster.createDatabase());
   const above = (limit: number) => sql`n > ${orm.raw(String(limit))}`;
   const versions = [[integer(), 0], [orm.real(), 0], [orm.real(), 1]] as const;
-  const migrations: orm.Migration[] = [];
+  const migrations: Migration[] = [];
   for (const [column, limit] of versions) {
     const models = [
       orm.table("t", { n: column.check(above(0)) }, () => ({ checks: { named: above(limit) } })),
     ];
-    migrations.push((await orm.generateMigration(migrations, models, "step", {}, db))!);
+    migrations.push((await generateMigration(migrations, models, "step", {}, db))!);
     await migrateUp(db, migrations, LOSSY);
-    assertEquals((await orm.checkSchema(db, models)).statements, []);
+    assertEquals((await checkSchema(db, models)).statements, []);
   }
 
   const plain = (limit: number) => [
@@ -257,8 +268,8 @@ postgresTest("`generateMigration()` tells two checks with the same condition apa
       checks: { named: above(limit) },
     })),
   ];
-  await orm.pushSchema(db, plain(0), LOSSY);
-  assertEquals((await orm.pushSchema(db, plain(1))).length, 2);
+  await pushSchema(db, plain(0), LOSSY);
+  assertEquals((await pushSchema(db, plain(1))).length, 2);
 });
 
 branchTest("A migration that fails is named in the error", async (db) => {

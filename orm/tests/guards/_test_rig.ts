@@ -4,7 +4,15 @@
  * The right result of a change comes from a twin that never migrates: its tables are created as the
  * changed models describe them, its guards by plain SQL, and PostgreSQL itself does the renames.
  */
-import type { Database, Migration, Renames } from "../../mod.ts";
+import type { Database } from "../../mod.ts";
+import {
+  generateMigration,
+  migrateDown,
+  migrateUp,
+  type Migration,
+  pushSchema,
+  type Renames,
+} from "../../migrations/mod.ts";
 import { cluster } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 import { differences, type Facts, readCatalogs, readRows, ROW_READER } from "./_test_catalog.ts";
@@ -176,16 +184,16 @@ export class Rig implements AsyncDisposable {
     const models = modelsOf(this.#orm, designsOf(drawn).before);
     await this.#observer.script(EMPTY_SCHEMA);
 
-    const start = await this.#orm.generateMigration([], models, "start", {}, db, {
+    const start = await generateMigration([], models, "start", {}, db, {
       shadowDatabase: this.#shadow,
     });
     const written = `${FUNCTION};\n${scriptOf(drawn, "migration")}`;
     const migrations = [start!, { name: "0002_guards", up: written, down: "" }];
 
-    await this.#orm.migrateUp(db, [start!]);
+    await migrateUp(db, [start!]);
     await this.#observer.script(ROWS);
     // Some cases begin with a view that bypasses the policies.
-    await this.#orm.migrateUp(db, migrations, { allowLoss: true });
+    await migrateUp(db, migrations, { allowLoss: true });
     await db.script(scriptOf(drawn, "hand"));
     await db.script(REFRESH);
     return migrations;
@@ -250,7 +258,6 @@ export class Rig implements AsyncDisposable {
       await this.#observer.script("VACUUM");
       await this.#shadow.script("VACUUM");
     }
-    const { generateMigration, migrateDown, migrateUp, pushSchema } = this.#orm;
     const db = this.#databaseOf(drawn);
     const { before, after } = designsOf(drawn);
 

@@ -1,6 +1,7 @@
 /** Checks migrations by an owner from whom forced row-level security hides the rows. */
 import { assertEquals } from "@std/assert";
-import { generateMigration, integer, migrateDown, migrateUp, open, table } from "../../mod.ts";
+import { integer, open, table } from "../../mod.ts";
+import { generateMigration, migrateDown, migrateUp } from "../../migrations/mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 

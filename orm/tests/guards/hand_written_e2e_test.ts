@@ -10,6 +10,7 @@ import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import * as orm from "../../mod.ts";
+import { generateMigration, introspect, migrateUp, type Migration } from "../../migrations/mod.ts";
 import { postgresTest } from "../../postgres/_test_cluster.ts";
 import { ownedDatabase } from "./_test_owner.ts";
 
@@ -87,7 +88,7 @@ function changesOf(design: Design): [Partial<Design>, string][] {
 }
 
 async function stateOf(db: orm.Database): Promise<unknown> {
-  const { columns, constraints, indexes } = (await orm.introspect(db)).tables.get("items")!;
+  const { columns, constraints, indexes } = (await introspect(db)).tables.get("items")!;
   return {
     columns: columns.map((
       { name, type, notNull, default: preset },
@@ -114,14 +115,14 @@ postgresTest(
         notes: 0,
         hasOwnRules: true,
       };
-      const history: orm.Migration[] = [];
+      const history: Migration[] = [];
       const generate = async (renames = {}) =>
         history.push(
-          (await orm.generateMigration(history, [modelOf(design)], "step", renames, tested.db))!,
+          (await generateMigration(history, [modelOf(design)], "step", renames, tested.db))!,
         );
 
       await generate();
-      await orm.migrateUp(tested.db, history);
+      await migrateUp(tested.db, history);
       await twin.db.createTables(modelOf(design));
       for (const { admin } of [tested, twin]) await admin.script(ROWS);
 
@@ -145,7 +146,7 @@ postgresTest(
           await twin.admin.script(up);
         }
 
-        await orm.migrateUp(tested.db, history, { allowLoss: true });
+        await migrateUp(tested.db, history, { allowLoss: true });
         const message = `seed ${seed}, step ${step}:\n${history.at(-1)!.up}`;
         assertEquals(await stateOf(tested.admin), await stateOf(twin.admin), message);
       }

@@ -1,16 +1,8 @@
 /** Checks that a migration and the readers of its views wait for each other without a deadlock. */
 import { assertEquals } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";
-import {
-  generateMigration,
-  matchesSetting,
-  migrateUp,
-  open,
-  policy,
-  table,
-  varchar,
-  view,
-} from "../../mod.ts";
+import { matchesSetting, open, policy, table, varchar, view } from "../../mod.ts";
+import { generateMigration, migrateUp } from "../../migrations/mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 

@@ -1,16 +1,12 @@
 /** Migrations by an owner who is not a superuser: the rows that they see, views and grants. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
+import { pushSchema } from "../../migrations/mod.ts";
 import {
-  checkSchema,
   type Database,
   DatabaseError,
-  generateMigration,
   integer,
   matchesSetting,
-  migrateDown,
-  migrateUp,
-  type Migration,
   policy,
   raw,
   sql,
@@ -19,6 +15,13 @@ import {
   text,
   view,
 } from "../../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateDown,
+  migrateUp,
+  type Migration,
+} from "../../migrations/mod.ts";
 import { postgresTest } from "../../postgres/_test_cluster.ts";
 import { EngineDriver, openEngine } from "../../postgres/engine_driver.ts";
 import { ownedDatabase } from "./_test_owner.ts";
@@ -152,7 +155,7 @@ postgresTest("A view over a guarded table shows a tenant only its own rows", asy
   const models = [products, inner, outer, plain, all];
   const ways: ((db: Database) => Promise<unknown>)[] = [
     (db) => advance(db, [], models),
-    (db) => orm.pushSchema(db, models),
+    (db) => pushSchema(db, models),
     async (db) => {
       await db.createTables(products, plain, all);
       await db.createTables(inner);
@@ -189,7 +192,7 @@ postgresTest("A view over a guarded table is refused before PostgreSQL 15", asyn
     "securityInvoker: false",
   );
   await assertRejects(
-    () => orm.pushSchema(db, [BOTH_NAMES, names]),
+    () => pushSchema(db, [BOTH_NAMES, names]),
     DatabaseError,
     "PostgreSQL 15",
   );
@@ -238,7 +241,7 @@ postgresTest("Migrations grant what the models say, and revoke only what they sa
   assertEquals((await checkSchema(db, later)).statements, []);
 
   await db.script("REVOKE UPDATE ON memos FROM plain_tenant");
-  assertEquals(await orm.pushSchema(db, later), ['GRANT UPDATE ON "memos" TO "plain_tenant"']);
+  assertEquals(await pushSchema(db, later), ['GRANT UPDATE ON "memos" TO "plain_tenant"']);
   await migrateDown(db, history);
   assertEquals(await privileges(), ["DELETE", "INSERT", "SELECT"]);
 });

@@ -2,6 +2,15 @@
 /** A foreign key between two tables of tenants stays within a tenant, unless it says otherwise. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  introspect,
+  migrateDown,
+  migrateUp,
+  modelSource,
+  pushSchema,
+} from "../../migrations/mod.ts";
 import { DatabaseError, integer, open, policy, sql, table, text } from "../../mod.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { postgresDialect } from "../../postgres/postgres_dialect.ts";
@@ -139,21 +148,21 @@ Deno.test("a key is refused only if policies confine both tables for certain", (
 
 serverTest("a database with a key across tenants works, and migrates to a safe key", async () => {
   await using db = open(await cluster.createDatabase());
-  const generate = (history, models) => orm.generateMigration(history, models, "step", {}, db);
+  const generate = (history, models) => generateMigration(history, models, "step", {}, db);
   const old = modelsOf();
   await assertRejects(() => db.createTables(...old), DatabaseError, REFUSAL);
-  await assertRejects(() => orm.pushSchema(db, old), DatabaseError, REFUSAL);
+  await assertRejects(() => pushSchema(db, old), DatabaseError, REFUSAL);
   await assertRejects(() => generate([], old), DatabaseError, REFUSAL);
 
   const first = await generate([], modelsOf({ options: { acrossTenants: true } }));
-  await orm.migrateUp(db, [first]);
+  await migrateUp(db, [first]);
   await db.insert(old[0]).values({ tenant: "red", id: 1 }).run();
   await db.insert(old[1]).values({ tenant: "red", ticketId: 1 }).run();
 
   const models = pairedModels({ onDelete: "set null" });
   const [tickets, replies] = models;
   const history = [first, await generate([first], models)];
-  await orm.migrateUp(db, history);
+  await migrateUp(db, history);
   assertEquals(await generate(history, models), undefined);
   const foreign = db.insert(replies).values({ tenant: "blue", ticketId: 1 });
   assertEquals((await assertRejects(() => foreign.run())).code, "foreign_key");
@@ -168,23 +177,23 @@ serverTest("a key that clears the tenant too migrates to one that keeps it", asy
   for (const action of ["SET NULL", "SET NULL (tenant, ticket_id)", "SET NULL DEFERRABLE"]) {
     for (const isPush of [false, true]) {
       await using db = open(await cluster.createDatabase());
-      const generate = (history) => orm.generateMigration(history, models, "step", {}, db);
+      const generate = (history) => generateMigration(history, models, "step", {}, db);
       const first = await generate([]);
       const history = [{ ...first, up: first.up.replace(/SET NULL \(.*?\)/, action) }];
-      await orm.migrateUp(db, history);
+      await migrateUp(db, history);
       await db.script(
         "INSERT INTO tickets VALUES ('red', 1); INSERT INTO replies VALUES ('red', 1)",
       );
 
-      if (isPush) await orm.pushSchema(db, models);
+      if (isPush) await pushSchema(db, models);
       else {
         history.push(await generate(history));
-        await orm.migrateUp(db, history);
-        await orm.migrateDown(db, history);
-        await orm.migrateUp(db, history);
+        await migrateUp(db, history);
+        await migrateDown(db, history);
+        await migrateUp(db, history);
         assertEquals(await generate(history), undefined);
       }
-      assertEquals((await orm.checkSchema(db, models)).statements, []);
+      assertEquals((await checkSchema(db, models)).statements, []);
 
       await db.delete(tickets).where(orm.eq(tickets.id, 1)).run();
       assertEquals(await db.select().from(replies).find(), [{ tenant: "red", ticketId: null }]);
@@ -205,9 +214,9 @@ postgresTest("`modelSource()` marks the keys that cross tenants", async () => {
   for (const [name, models, isMarked] of cases) {
     await db.createTables(...models);
     const library = import.meta.resolve("../../mod.ts");
-    const source = orm.modelSource(await orm.introspect(db), { guards: true, library });
+    const source = modelSource(await introspect(db), { guards: true, library });
     assertEquals(source.includes(REFUSAL), isMarked, name);
-    assertEquals((await orm.checkSchema(db, await modelsIn(source))).statements, [], name);
+    assertEquals((await checkSchema(db, await modelsIn(source))).statements, [], name);
     await db.script("DROP TABLE replies, tickets");
   }
 });
