@@ -13,3 +13,8 @@ export function importsOf(source: string, typesToo = true): string[] {
   return [STATIC_IMPORT, BARE_IMPORT, DYNAMIC_IMPORT]
     .flatMap((pattern) => [...code.matchAll(pattern)].map((match) => match[1]!));
 }
+
+/** Finds the imports that are evaluated with a file: neither those of types, nor `import("…")`. */
+export function eagerImportsOf(source: string): string[] {
+  return importsOf(source.replaceAll(DYNAMIC_IMPORT, ""), false);
+}

@@ -51,6 +51,18 @@ Deno.test("redirectBuiltIns() imports a global only where the file does not decl
   assertEquals(redirectBuiltIns(own, "."), own);
 });
 
+Deno.test("redirectBuiltIns() gives a file that uses only files that part of `Deno`", () => {
+  const cases = [
+    { code: 'typeof Deno; Deno.statSync("a"); Deno.errors.NotFound', module: "deno_files.js" },
+    { code: 'Deno.statSync("a"); Deno.listen({})', module: "deno.js" },
+    { code: '"startTls" in Deno', module: "deno.js" },
+    { code: 'Deno.statSync("a"); import.meta.main', module: "deno.js" },
+  ];
+  for (const { code, module } of cases) {
+    assertStringIncludes(redirectBuiltIns(code, "."), `{ Deno } from "./_internal/node/${module}"`);
+  }
+});
+
 Deno.test("usedGaps() finds globals, static members and methods that a runtime lacks", () => {
   const gaps = {
     names: new Set(["Temporal", "Math.sumPrecise", "Deno.serve", "name"]),

@@ -27,6 +27,11 @@ export const PROGRAMS = {
       const users = table("users", { id: integer().primaryKey(), name: text() });
       export default (url) => postgres(url).select().from(users);`,
   },
+  "One `table()`": {
+    sizeBytes: 23_293,
+    code: `import { integer, table, text } from "@groundwork/std/orm/models";
+      export default table("users", { id: integer().primaryKey(), name: text() });`,
+  },
   "`migrateUp()` on PostgreSQL": {
     sizeBytes: 558_182,
     code: `import { migrateUp } from "@groundwork/std/orm/migrations";

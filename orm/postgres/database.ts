@@ -4,16 +4,13 @@
  *
  * @module
  */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { checkOptions, pickOptions } from "../../_internal/options.ts";
 import { DATABASE_RULES, GUARDS_READ_ONLY, POSTGRES_DATABASE_RULES } from "../_options.ts";
 import { Database } from "../database.ts";
 import type { Driver } from "../driver.ts";
 import type { DatabaseOptions } from "../session.ts";
-import { connectToFirst } from "../wire/hosts.ts";
-import { ensureSettings } from "../wire/local_settings.ts";
-import { logIn } from "../wire/login.ts";
-import { PLAIN_TYPES } from "../wire/plain_types.ts";
-import { BasicConnection } from "../wire/basic_connection.ts";
+import type { BasicConnection } from "../wire/basic_connection.ts";
 import { ConnectionPool, type PoolOptions, poolOptionsOf } from "../wire/connection_pool.ts";
 import type { ConnectionOptions } from "../wire/options.ts";
 import { ORM_SETTINGS, poolDriver, toPoolOptions } from "./pool_driver.ts";
@@ -43,11 +40,12 @@ export interface PostgresOptions extends DatabaseOptions {
   postgres?: PoolOptions<BasicConnection>;
 }
 
-function connect(options: ConnectionOptions): Promise<BasicConnection> {
-  return connectToFirst(
-    options,
-    async (server) => ensureSettings(new BasicConnection(await logIn(server), PLAIN_TYPES), server),
-  );
+let protocol: typeof import("./_connect_plainly.ts") | undefined;
+
+/** The first call loads the protocol, since a program on SQLite also gets this file from `orm`. */
+async function connect(options: ConnectionOptions): Promise<BasicConnection> {
+  protocol ??= await importOutsideContext(() => import("./_connect_plainly.ts"));
+  return await protocol.connectPlainly(options);
 }
 
 function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {

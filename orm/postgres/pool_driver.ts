@@ -17,13 +17,8 @@ import { effectsOf } from "../wire/effects.ts";
 import { ConnectionLostError } from "../wire/errors.ts";
 import type { QueryResult } from "../wire/operations.ts";
 import { IDENTITY, type WithIdentity } from "../wire/preamble.ts";
-import {
-  type BasicConnection,
-  type CursorOptions,
-  NARROW_ROWS,
-  type QueryOptions,
-  WIDE_ROWS,
-} from "../wire/basic_connection.ts";
+import type { BasicConnection, CursorOptions, QueryOptions } from "../wire/basic_connection.ts";
+import { NARROW_ROWS, WIDE_ROWS } from "../wire/query_rules.ts";
 import type { Lease, PoolOptions } from "../wire/connection_pool.ts";
 import { startCopyIn } from "../wire/copy_in.ts";
 

@@ -1,12 +1,12 @@
 import { Deque } from "@std/data-structures/deque";
 import { turnAfterRead } from "../../_internal/event_loop.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { checkOptions, integer, oneOf } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { immediate, microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import type { Attributes } from "../../_internal/trace/span.ts";
 import { activeSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { abortedError, startDeadline, streamWithDeadline } from "../base/deadline.ts";
-import { BAD_QUERY, DEADLINE_RULES } from "../base/options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import {
   inStatementSpan,
   IS_RETRIED,
@@ -35,6 +35,7 @@ import {
 import type { LocalSettings } from "./local_settings.ts";
 import { isProxied, restoreScript } from "./_pooler.ts";
 import { preambleOf } from "./preamble.ts";
+import { checkQuery, CURSOR_RULES, NARROW_ROWS, QUERY_RULES, WIDE_ROWS } from "./query_rules.ts";
 import { noteSchemaChange } from "./schema_version.ts";
 import { StatementCache } from "./_statement_cache.ts";
 import { type Session, setParameter } from "./_startup.ts";
@@ -48,7 +49,7 @@ import {
 import { endpointOf, openTransport, type Transport } from "./_transport.ts";
 import { MessageWriter } from "./writer.ts";
 import { ConnectError, ConnectionLostError, PostgresError } from "./errors.ts";
-import { type ConnectionOptions, INTEGER_MODE, type IntegerMode } from "./options.ts";
+import type { ConnectionOptions, IntegerMode } from "./options.ts";
 import type { Login } from "./login.ts";
 import type { CatalogQuery, Types } from "./plain_types.ts";
 import * as ANSWER from "./_answer_types.ts";
@@ -129,28 +130,6 @@ const CHANGES_SCHEMA =
 /** Tags of commands that may leave something in the session. */
 const TOUCHES = /^(?:SET|RESET|LISTEN|LOAD|PREPARE|DECLARE|CREATE TABLE|SELECT INTO|DISCARD)\b/;
 
-/** Refuses a query that is not a string with an array of values. */
-export function checkQuery(text: unknown, parameters: unknown = []): void {
-  if (typeof text === "string" && Array.isArray(parameters)) return;
-  throw new DatabaseError(
-    "bad_query",
-    "A query is a string and an array of values: query(text, values)",
-  );
-}
-
-/** The options of the ORM's queries, with 64-bit integers as numbers and as bigints. */
-export const NARROW_ROWS = { asArray: true, integers: "number", format: "auto" } as const;
-export const WIDE_ROWS = { asArray: true, integers: "bigint", format: "auto" } as const;
-
-/** The rules of {@linkcode QueryOptions}. */
-export const QUERY_RULES = {
-  asArray: "boolean",
-  integers: INTEGER_MODE,
-  format: oneOf("auto", "text", "binary", "raw"),
-  parameterTypes: "array",
-  prepare: "boolean",
-  ...DEADLINE_RULES,
-} as const;
 /**
  * Options of a cursor.
  *
@@ -162,13 +141,6 @@ export interface CursorOptions extends QueryOptions {
   /** Gets the names of the columns before the first batch. @default {none} */
   onColumns?: (names: readonly string[]) => void;
 }
-
-/** The rules of {@linkcode CursorOptions}. */
-export const CURSOR_RULES = {
-  ...QUERY_RULES,
-  batchRows: integer(1, 0x7fffffff),
-  onColumns: "function",
-} as const;
 
 /** What operations see of the connection; the connection itself sets the buffer. */
 type MutableChannel = { -readonly [K in keyof Channel]: Channel[K] };

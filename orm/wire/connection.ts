@@ -16,7 +16,8 @@ import { type ConnectionOptions, optionsOf } from "./options.ts";
 import { catalogOf } from "./codecs.ts";
 import { TypeRegistry } from "./types.ts";
 import { type Login, logIn } from "./login.ts";
-import { BasicConnection, checkQuery, QUERY_RULES, type QueryOptions } from "./basic_connection.ts";
+import { BasicConnection, type QueryOptions } from "./basic_connection.ts";
+import { checkQuery, QUERY_RULES } from "./query_rules.ts";
 import { type CopyIn, startCopyIn } from "./copy_in.ts";
 
 export type { BatchQuery, CopyIn, Field, QueryOptions, QueryResult };

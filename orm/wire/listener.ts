@@ -8,7 +8,8 @@ import { quote } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./call_listener.ts";
 import { RECONNECT_BACKOFF } from "./hosts.ts";
-import { type Notification, PostgresConnection } from "./connection.ts";
+import { connect } from "./_connect.ts";
+import type { Notification, PostgresConnection } from "./connection.ts";
 import { type ConnectionOptions, optionsOf } from "./options.ts";
 
 /** How many messages wait for a slow reader by default. */
@@ -205,9 +206,7 @@ export class PostgresListener implements AsyncDisposable {
   }
 
   async #open(): Promise<PostgresConnection> {
-    const connection = await PostgresConnection.connect(this.#options, {
-      signal: this.#abort.signal,
-    });
+    const connection = await connect(this.#options, { signal: this.#abort.signal });
     if (this.#channels.size === 0) {
       await connection.close();
       throw new DatabaseError("closed", "Nobody listens any more");

@@ -8,13 +8,14 @@ import {
   withDeadline,
 } from "../base/deadline.ts";
 import { BAD_QUERY } from "../base/options.ts";
-import { checkQuery, CURSOR_RULES, QUERY_RULES } from "./basic_connection.ts";
-import {
-  type BatchQuery,
-  type CursorOptions,
+import { checkQuery, CURSOR_RULES, QUERY_RULES } from "./query_rules.ts";
+import { connect } from "./_connect.ts";
+import type {
+  BatchQuery,
+  CursorOptions,
   PostgresConnection,
-  type QueryOptions,
-  type QueryResult,
+  QueryOptions,
+  QueryResult,
 } from "./connection.ts";
 import { PostgresListener } from "./listener.ts";
 import { PoolLease } from "./pool_lease.ts";
@@ -74,7 +75,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     this.types = merged.types ?? new TypeRegistry();
     this.#pool = new ConnectionPool(
       { ...merged, types: this.types },
-      (server) => PostgresConnection.connect(server),
+      (server) => connect(server),
     );
   }
 

@@ -12,7 +12,8 @@ import { ChangeDecoder, readLetter, type TableChange } from "./pgoutput.ts";
 import type { Reader } from "./plain_readers.ts";
 import { EPOCH_MS } from "./readers.ts";
 import { catalogOf } from "./codecs.ts";
-import { type CopyBoth, PostgresConnection } from "./connection.ts";
+import { connect } from "./_connect.ts";
+import type { CopyBoth, PostgresConnection } from "./connection.ts";
 import { ConnectError, ConnectionLostError, ProtocolError } from "./errors.ts";
 import { type ConnectionOptions, mergeOptions, optionsOf } from "./options.ts";
 import { TypeRegistry } from "./types.ts";
@@ -115,7 +116,7 @@ class Subscriber implements ChangeStream {
     this.#copy = undefined;
     this.#connection?.destroy();
     const target = mergeOptions(this.#target, { settings: { replication: "database" } });
-    const connection = await PostgresConnection.connect(target, { signal: this.#abort.signal });
+    const connection = await connect(target, { signal: this.#abort.signal });
     this.#connection = connection;
     const { publications, heartbeatMs = 10_000 } = this.#options;
     const { rows } = (await connection.script("SELECT pubname FROM pg_publication"))[0]!;
@@ -159,7 +160,7 @@ class Subscriber implements ChangeStream {
     const unknown = catalog.unknown(types);
     if (unknown.length > 0) {
       // The streaming connection takes no queries; another looks up the types of its parameters.
-      await using other = await PostgresConnection.connect(this.#target);
+      await using other = await connect(this.#target);
       const existing = "SELECT oid FROM pg_type WHERE oid = ANY ($1)";
       const { rows } = await other.query<{ oid: number }>(existing, [unknown]);
       await other.query("SELECT", rows.map(() => null), {

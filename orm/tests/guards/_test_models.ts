@@ -1,5 +1,6 @@
 /** The models of a case, and the changes that a case draws from. */
 import type * as orm from "../../mod.ts";
+import type { Renames } from "../../migrations/mod.ts";
 import type { Guard } from "./_test_guards.ts";
 
 /** The ORM of this commit, or of a release. */
@@ -110,7 +111,7 @@ export const ROWS = `INSERT INTO members (tenant, name) VALUES ('red', 'Ada'), (
   INSERT INTO notes (ticket) VALUES (1), (2), (4)`;
 
 /** The renames from {@linkcode FIRST_DESIGN} to a design, for `generateMigration()` and as SQL. */
-export function renamesTo(design: Design): { renames: orm.Renames; statements: string[] } {
+export function renamesTo(design: Design): { renames: Renames; statements: string[] } {
   const { tableName, tenantName, titleName } = design;
   const changed = (names: Record<string, string>) =>
     Object.entries(names).filter(([from, to]) => from !== to);
