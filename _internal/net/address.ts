@@ -1,4 +1,5 @@
 /** Where servers listen and clients connect, and how that is written. */
+import { requireBuiltIn } from "../built_in.ts";
 
 /** A TCP port or the path of a Unix socket. */
 export type Address = { hostname: string; port: number } | { path: string };
@@ -6,6 +7,11 @@ export type Address = { hostname: string; port: number } | { path: string };
 /** Tells whether a server on this address listens on all addresses of the machine. */
 export function isAnyAddress(hostname: string): boolean {
   return hostname === "0.0.0.0" || hostname === "::";
+}
+
+/** Tells whether the system's sockets take a text as an IP address. The first call loads `node:net`. */
+export function isIp(text: string): boolean {
+  return requireBuiltIn("node:net", "check an address").isIP(text) !== 0;
 }
 
 const LOOPBACK = /^(?:(?:[\w-]+\.)*localhost|(?:::ffff:)?127(?:\.\d{1,3}){3}|::1|\[::1\])$/i;

@@ -1,4 +1,4 @@
-import { resolve } from "../../_internal/disk/paths.ts";
+import { resolve } from "../../_internal/disk/file_names.ts";
 import type { Duplex } from "node:stream";
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import { messageOf } from "../../_internal/message_of.ts";

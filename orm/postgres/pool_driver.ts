@@ -18,7 +18,7 @@ import { ConnectionLostError } from "../wire/errors.ts";
 import type { QueryResult } from "../wire/operations.ts";
 import { IDENTITY, type WithIdentity } from "../wire/preamble.ts";
 import type { BasicConnection, CursorOptions, QueryOptions } from "../wire/basic_connection.ts";
-import { NARROW_ROWS, WIDE_ROWS } from "../wire/query_rules.ts";
+import { NARROW_ROWS, WIDE_ROWS } from "../wire/options.ts";
 import type { Lease, PoolOptions } from "../wire/connection_pool.ts";
 import { startCopyIn } from "../wire/copy_in.ts";
 

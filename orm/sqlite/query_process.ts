@@ -1,4 +1,4 @@
-import { dirname } from "../../_internal/disk/paths.ts";
+import { dirname } from "../../_internal/disk/file_names.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { isDeno, runtimePath, whyNoSqlite } from "../../_internal/runtime.ts";

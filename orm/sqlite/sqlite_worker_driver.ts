@@ -1,4 +1,4 @@
-import { resolve } from "../../_internal/disk/paths.ts";
+import { resolve } from "../../_internal/disk/file_names.ts";
 import { checkOptions, integer } from "../../_internal/options.ts";
 import { IS_BUNDLED } from "../_bundled.ts";
 import { abortError, Lane } from "../execution/lane.ts";

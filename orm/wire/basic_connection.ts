@@ -35,7 +35,6 @@ import {
 import type { LocalSettings } from "./local_settings.ts";
 import { isProxied, restoreScript } from "./_pooler.ts";
 import { preambleOf } from "./preamble.ts";
-import { checkQuery, CURSOR_RULES, NARROW_ROWS, QUERY_RULES, WIDE_ROWS } from "./query_rules.ts";
 import { noteSchemaChange } from "./schema_version.ts";
 import { StatementCache } from "./_statement_cache.ts";
 import { type Session, setParameter } from "./_startup.ts";
@@ -49,7 +48,15 @@ import {
 import { endpointOf, openTransport, type Transport } from "./_transport.ts";
 import { MessageWriter } from "./writer.ts";
 import { ConnectError, ConnectionLostError, PostgresError } from "./errors.ts";
-import type { ConnectionOptions, IntegerMode } from "./options.ts";
+import {
+  checkQuery,
+  type ConnectionOptions,
+  CURSOR_RULES,
+  type IntegerMode,
+  NARROW_ROWS,
+  QUERY_RULES,
+  WIDE_ROWS,
+} from "./options.ts";
 import type { Login } from "./login.ts";
 import type { CatalogQuery, Types } from "./plain_types.ts";
 import * as ANSWER from "./_answer_types.ts";

@@ -12,12 +12,11 @@ import { BatchOperation, type BatchQuery } from "./_batch.ts";
 import { bindCallbacks, CONNECTION_CALLBACKS } from "./call_listener.ts";
 import { CopyBothOperation, CopyOutOperation } from "./_streams.ts";
 import { connectToFirst } from "./hosts.ts";
-import { type ConnectionOptions, optionsOf } from "./options.ts";
+import { checkQuery, type ConnectionOptions, optionsOf, QUERY_RULES } from "./options.ts";
 import { catalogOf } from "./codecs.ts";
 import { TypeRegistry } from "./types.ts";
 import { type Login, logIn } from "./login.ts";
 import { BasicConnection, type QueryOptions } from "./basic_connection.ts";
-import { checkQuery, QUERY_RULES } from "./query_rules.ts";
 import { type CopyIn, startCopyIn } from "./copy_in.ts";
 
 export type { BatchQuery, CopyIn, Field, QueryOptions, QueryResult };

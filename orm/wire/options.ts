@@ -1,13 +1,15 @@
-import { resolve } from "../../_internal/disk/paths.ts";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { PEM_TEXT, PEM_TEXTS } from "../../_internal/net/pem_rules.ts";
 import {
   checkOptions,
   either,
+  integer,
   oneOf,
   type OptionRules,
   type Rule,
 } from "../../_internal/options.ts";
-import { BAD_QUERY, guarding } from "../base/options.ts";
+import { BAD_QUERY, DEADLINE_RULES, guarding } from "../base/options.ts";
+import { DatabaseError } from "../errors.ts";
 import {
   CHANNEL_BINDINGS,
   choice,
@@ -350,7 +352,10 @@ export function optionsOf<T extends ConnectionOptions>(
 /** The password file is read at each login, when the current folder may be another. */
 function anchored<T extends ConnectionOptions>(options: T): T {
   const { passwordFile } = options;
-  return passwordFile === undefined ? options : { ...options, passwordFile: resolve(passwordFile) };
+  if (passwordFile === undefined) return options;
+
+  const { resolve } = requireBuiltIn("node:path", "find the password file");
+  return { ...options, passwordFile: resolve(passwordFile) };
 }
 
 /**
@@ -368,3 +373,33 @@ export function mergeOptions<T extends ConnectionOptions>(base: T, over: T): T {
   }
   return anchored(merged);
 }
+
+/** Refuses a query that is not a string with an array of values. */
+export function checkQuery(text: unknown, parameters: unknown = []): void {
+  if (typeof text === "string" && Array.isArray(parameters)) return;
+  throw new DatabaseError(
+    "bad_query",
+    "A query is a string and an array of values: query(text, values)",
+  );
+}
+
+/** The options of the ORM's queries, with 64-bit integers as numbers and as bigints. */
+export const NARROW_ROWS = { asArray: true, integers: "number", format: "auto" } as const;
+export const WIDE_ROWS = { asArray: true, integers: "bigint", format: "auto" } as const;
+
+/** The rules of `QueryOptions`. */
+export const QUERY_RULES = {
+  asArray: "boolean",
+  integers: INTEGER_MODE,
+  format: oneOf("auto", "text", "binary", "raw"),
+  parameterTypes: "array",
+  prepare: "boolean",
+  ...DEADLINE_RULES,
+} as const;
+
+/** The rules of `CursorOptions`. */
+export const CURSOR_RULES = {
+  ...QUERY_RULES,
+  batchRows: integer(1, 0x7fffffff),
+  onColumns: "function",
+} as const;

@@ -8,7 +8,7 @@ import {
   withDeadline,
 } from "../base/deadline.ts";
 import { BAD_QUERY } from "../base/options.ts";
-import { checkQuery, CURSOR_RULES, QUERY_RULES } from "./query_rules.ts";
+import { checkQuery, CURSOR_RULES, QUERY_RULES } from "./options.ts";
 import { connect } from "./_connect.ts";
 import type {
   BatchQuery,

@@ -1,9 +1,8 @@
 /** From a host name to a connection: resolve, check the addresses, dial one that was checked. */
-import { isIp } from "../../_internal/net/is_ip.ts";
 import { abortable } from "../../_internal/sync/abortable.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { hostnameOf } from "../../_internal/net/address.ts";
+import { hostnameOf, isIp } from "../../_internal/net/address.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { CLIENT_TLS_RULES, dial } from "../../_internal/net/dial.ts";

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { resolve } from "../../_internal/disk/paths.ts";
+import { resolve } from "../../_internal/disk/file_names.ts";
 import { HEADERS, LIMITS } from "../_options.ts";
 import { checkLimits, checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import { checkDialOptions, Connector, DIAL_RULES, type DialOptions } from "./dial.ts";

@@ -1,5 +1,5 @@
 /** Options, checked and with their defaults: a mistake shows at the start or at a reload, never later. */
-import { resolve } from "../../_internal/disk/paths.ts";
+import { resolve } from "../../_internal/disk/file_names.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { defined } from "../../_internal/defined.ts";
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";

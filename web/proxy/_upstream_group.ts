@@ -1,8 +1,7 @@
 /** The upstreams of a route, as their names resolve from time to time. */
-import { isIp } from "../../_internal/net/is_ip.ts";
 
 import { messageOf } from "../../_internal/message_of.ts";
-import { hostnameOf } from "../../_internal/net/address.ts";
+import { hostnameOf, isIp } from "../../_internal/net/address.ts";
 import { deadline, type Timer } from "../../_internal/time.ts";
 import { resolveBySystem } from "../http_client/internal.ts";
 import { STRATEGIES } from "./_balancer.ts";

@@ -1,5 +1,4 @@
-import { dirname, join } from "../../_internal/disk/paths.ts";
-import { absolutePath, renamePatiently } from "../../_internal/disk/file_names.ts";
+import { absolutePath, dirname, join, renamePatiently } from "../../_internal/disk/file_names.ts";
 
 /** Writes an upload to a file. One that breaks off neither leaves half a file nor destroys the old one. */
 export async function saveStream(

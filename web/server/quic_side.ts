@@ -1,6 +1,6 @@
 /** The HTTP/3 listener beside a TLS port: its certificate, and its announcement in `Alt-Svc`. */
 import type { X509Certificate } from "node:crypto";
-import { isIp } from "../../_internal/net/is_ip.ts";
+import { isIp } from "../../_internal/net/address.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { loadCertificates, type ServerTls } from "../../_internal/net/server_tls.ts";
 import type { Handler, QuicHost, QuicListener, QuicProtocol } from "../handler.ts";

@@ -1,6 +1,6 @@
 /** The page that lists a directory. */
 import { format as formatBytes } from "@std/fmt/bytes";
-import { join } from "../../_internal/disk/paths.ts";
+import { join } from "../../_internal/disk/file_names.ts";
 import { escape } from "@std/html";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { type DotfileRule, isVisible } from "./_lookup.ts";

@@ -1,5 +1,5 @@
 /** From the path of a request to names on disk, and whether a file is asked for by its own name. */
-import { basename, join, separator } from "../../_internal/disk/paths.ts";
+import { basename, join, separator } from "../../_internal/disk/file_names.ts";
 import { unawaited } from "../failures/callbacks.ts";
 
 const MAX_PATH_SEGMENTS = 256;

@@ -2,7 +2,7 @@
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { isDenial } from "../../_internal/permissions.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
-import { basename, extname } from "../../_internal/disk/paths.ts";
+import { basename, extname } from "../../_internal/disk/file_names.ts";
 import { unawaited } from "../failures/callbacks.ts";
 import { systemClock } from "../../_internal/time.ts";
 import {

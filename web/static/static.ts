@@ -7,11 +7,10 @@
  *
  * @module
  */
-import { join } from "../../_internal/disk/paths.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { FILE_RULES } from "./_file_rules.ts";
-import { absolutePath } from "../../_internal/disk/file_names.ts";
+import { absolutePath, join } from "../../_internal/disk/file_names.ts";
 import { dropBody } from "../request/headers.ts";
 import { encodeLocation, pathOf } from "../routing/path.ts";
 import { markReadsRest, restOf } from "../routing/wildcard_path.ts";

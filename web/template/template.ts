@@ -3,10 +3,9 @@
  *
  * @module
  */
-import { join } from "../../_internal/disk/paths.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions, oneOf, type OptionRules, pickOptions } from "../../_internal/options.ts";
-import { absolutePath } from "../../_internal/disk/file_names.ts";
+import { absolutePath, join } from "../../_internal/disk/file_names.ts";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { decodeText } from "../../_internal/decode_text.ts";

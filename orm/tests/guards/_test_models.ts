@@ -3,7 +3,7 @@ import type * as orm from "../../mod.ts";
 import type { Renames } from "../../migrations/mod.ts";
 import type { Guard } from "./_test_guards.ts";
 
-/** The ORM of this commit, or of a release. */
+/** The exports of the ORM. */
 export type Orm = typeof orm;
 
 /** Everything in which the models of two cases differ. */
