@@ -16,7 +16,7 @@ const MAX_GROWTH = 1.1;
 
 export const PROGRAMS = {
   "One route": {
-    sizeBytes: 208_231,
+    sizeBytes: 200_395,
     code: `import { App } from "@groundwork/std/web/app";
       export default new App().get("/", (c) => c.text("Hello"));`,
   },
