@@ -2748,6 +2748,8 @@ export declare class LockFile {
 	write(data: Uint8Array | ByteString): void;
 	/** Ends writing; the lock stays. */
 	close(fsync?: boolean): void;
+	/** Opens the lock file again after {@linkcode close}, and empties it. */
+	reopen(): void;
 	/** Moves what was written into place and gives up the lock. */
 	commit(fsync?: boolean): void;
 	/** Gives up the lock and leaves the file as it was. */
@@ -5175,6 +5177,12 @@ export declare class Repository {
 	lockIndex(): LockFile;
 	/** Writes the index under its lock. */
 	writeIndex(index: GitIndex, lock?: LockFile): void;
+	/**
+	 * Writes an index into a lock file, which is closed but not yet moved into place.
+	 *
+	 * @internal
+	 */
+	prepareIndex(index: GitIndex, lock: LockFile): void;
 	/**
 	 * The id that `HEAD` leads to, or `undefined` on an unborn branch.
 	 *

@@ -1678,6 +1678,8 @@ export interface Dialect {
 	schemaText?(expression: string): string;
 	/** The text before, between and after the operands of `LIKE`. */
 	like(insensitive: boolean): readonly [before: string, between: string, after: string];
+	/** A faster form of `like()` or `ilike()` for a column, which it may name again. Definitions do not use it. */
+	readonly fastLike?: ((column: string, ignoresCase: boolean) => readonly [string, string, string]) | undefined;
 	/**
 	 * The clause that sorts NULL last in ascending order and first in descending order; empty if that
 	 * is the default.
@@ -3842,7 +3844,8 @@ export interface AdoptOptions extends Pick<IntrospectOptions, "schemas">, TrialO
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { adoptDatabase, memory, migrateUp } from "@groundwork/std/orm";
+ * import { memory } from "@groundwork/std/orm";
+ * import { adoptDatabase, migrateUp } from "@groundwork/std/orm/migrations";
  *
  * await using db = memory();
  * await db.script("CREATE TABLE users (id INTEGER PRIMARY KEY, name VARCHAR(40))");
@@ -3894,7 +3897,8 @@ export declare function migrationStatus(db: Database, migrations: readonly Migra
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { generateMigration, integer, memory, migrateUp, table, text } from "@groundwork/std/orm";
+ * import { integer, memory, table, text } from "@groundwork/std/orm";
+ * import { generateMigration, migrateUp } from "@groundwork/std/orm/migrations";
  *
  * const before = table("users", { id: integer().primaryKey() });
  * const after = table("users", { id: integer().primaryKey(), name: text() });
@@ -3923,7 +3927,8 @@ export declare function migrateUp(db: Database, migrations: readonly Migration[]
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { memory, migrateUpWithoutEngine } from "@groundwork/std/orm";
+ * import { memory } from "@groundwork/std/orm";
+ * import { migrateUpWithoutEngine } from "@groundwork/std/orm/migrations";
  *
  * const notes = { name: "0001_notes", up: "CREATE TABLE notes (body TEXT);", down: "" };
  * await using db = memory();
@@ -3939,7 +3944,8 @@ export declare function migrateUpWithoutEngine(db: Database, migrations: readonl
  *
  * @example
  * ```ts
- * import { memory, migrateDown, migrateUp, migrationStatus } from "@groundwork/std/orm";
+ * import { memory } from "@groundwork/std/orm";
+ * import { migrateDown, migrateUp, migrationStatus } from "@groundwork/std/orm/migrations";
  * import { assertEquals } from "@std/assert";
  *
  * const migrations = [{
@@ -3970,7 +3976,8 @@ export declare function migrateDown(db: Database, migrations: readonly Migration
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { integer, memory, pushSchema, table, text } from "@groundwork/std/orm";
+ * import { integer, memory, table, text } from "@groundwork/std/orm";
+ * import { pushSchema } from "@groundwork/std/orm/migrations";
  *
  * await using db = memory();
  * await pushSchema(db, [table("users", { id: integer().primaryKey() })]);
@@ -4061,19 +4068,20 @@ export declare function findBranches(migrations: readonly Migration[], db?: Data
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import * as orm from "@groundwork/std/orm";
+ * import { table, text } from "@groundwork/std/orm";
+ * import { findBranches, generateMigration, mergeMigrations } from "@groundwork/std/orm/migrations";
  *
- * const users = (role: string) => [orm.table("users", { role: orm.text().default(role) })];
- * const start = (await orm.generateMigration([], users("user"), "start"))!;
- * const guests = (await orm.generateMigration([start], users("guest"), "guests"))!;
- * const members = (await orm.generateMigration([start], users("member"), "members"))!;
+ * const users = (role: string) => [table("users", { role: text().default(role) })];
+ * const start = (await generateMigration([], users("user"), "start"))!;
+ * const guests = (await generateMigration([start], users("guest"), "guests"))!;
+ * const members = (await generateMigration([start], users("member"), "members"))!;
  *
  * const migrations = [start, guests, members];
- * const branches = await orm.findBranches(migrations);
+ * const branches = await findBranches(migrations);
  * assertEquals(branches?.conflicts[0]?.reason, "both change the default of users.role");
  *
- * const merge = (await orm.mergeMigrations(migrations, users("guest"), "merge"))!;
- * assertEquals(await orm.findBranches([...migrations, merge]), undefined);
+ * const merge = (await mergeMigrations(migrations, users("guest"), "merge"))!;
+ * assertEquals(await findBranches([...migrations, merge]), undefined);
  * ```
  *
  * @category Migrations
@@ -4129,7 +4137,8 @@ export declare function readMigrations(folder: string, options?: {
  *
  * @example
  * ```ts
- * import { memory, migrateUp, readMigrations, writeMigration } from "@groundwork/std/orm";
+ * import { memory } from "@groundwork/std/orm";
+ * import { migrateUp, readMigrations, writeMigration } from "@groundwork/std/orm/migrations";
  * import { assertEquals } from "@std/assert";
  *
  * const folder = await Deno.makeTempDir();
@@ -4300,16 +4309,13 @@ export interface IntrospectOptions {
  *
  * @example
  * ```ts
+ * import { integer, memory, table, text } from "@groundwork/std/orm";
  * import {
  *   checkSchema,
- *   integer,
  *   introspect,
- *   memory,
  *   migrationText,
  *   modelSource,
- *   table,
- *   text,
- * } from "@groundwork/std/orm";
+ * } from "@groundwork/std/orm/migrations";
  * import { assertStringIncludes } from "@std/assert";
  *
  * await using db = memory();
@@ -4350,16 +4356,14 @@ export declare function describeMigrations(migrations: readonly Migration[], db?
  *
  * @example
  * ```ts
+ * import { integer, table, text } from "@groundwork/std/orm";
  * import {
  *   describeMigrations,
  *   describeModels,
  *   diffSchemas,
  *   generateMigration,
- *   integer,
  *   migrationText,
- *   table,
- *   text,
- * } from "@groundwork/std/orm";
+ * } from "@groundwork/std/orm/migrations";
  * import { assertEquals } from "@std/assert";
  *
  * const before = table("users", { id: integer().primaryKey() });
@@ -4676,7 +4680,8 @@ export interface PolicyOptions {
  * @example
  * ```ts
  * import { assertStringIncludes } from "@std/assert";
- * import { matchesSetting, open, policy, pushSchema, table, text } from "@groundwork/std/orm";
+ * import { matchesSetting, open, policy, table, text } from "@groundwork/std/orm";
+ * import { pushSchema } from "@groundwork/std/orm/migrations";
  *
  * const tickets = table("tickets", { tenant: text().notNull() }, (t) => ({
  *   policies: [policy("own", { using: matchesSetting(t.tenant, "app.tenant") })],
@@ -5107,15 +5112,8 @@ export declare function many<const To extends string>(to: To, keys: {
  *
  * @example
  * ```ts
- * import {
- *   integer,
- *   manyThrough,
- *   memory,
- *   pushSchema,
- *   Schema,
- *   table,
- *   text,
- * } from "@groundwork/std/orm";
+ * import { integer, manyThrough, memory, Schema, table, text } from "@groundwork/std/orm";
+ * import { pushSchema } from "@groundwork/std/orm/migrations";
  * import { assertEquals } from "@std/assert";
  *
  * const posts = table("posts", { id: integer().primaryKey() });

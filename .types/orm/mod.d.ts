@@ -8,7 +8,8 @@
  * - {@linkcode open} takes a URL, and returns a database to select from, insert into and update.
  * - {@linkcode eq} and the other operators make conditions.
  * - {@linkcode Schema} reads rows with their relations.
- * - {@linkcode migrateUp} applies migrations.
+ *
+ * Migrations are in `@groundwork/std/orm/migrations`.
  *
  * Builders are immutable. A change runs at `run()`, and a select at `find()`, `first()`, `count()`
  * or `stream()`. Values are always parameters. One program gives the same results on both databases.
@@ -170,36 +171,6 @@ export type { WindowOptions } from "./_shared_1.d.ts";
 export type { ConflictOptions } from "./_shared_1.d.ts";
 export { excluded } from "./_shared_1.d.ts";
 export { Insert } from "./_shared_1.d.ts";
-export { findBranches } from "./_shared_1.d.ts";
-export { mergeMigrations } from "./_shared_1.d.ts";
-export type { MigrationBranches } from "./_shared_1.d.ts";
-export type { MigrationConflict } from "./_shared_1.d.ts";
-export { checkSchema } from "./_shared_1.d.ts";
-export { describeMigrations } from "./_shared_1.d.ts";
-export { describeModels } from "./_shared_1.d.ts";
-export { diffSchemas } from "./_shared_1.d.ts";
-export { introspect } from "./_shared_1.d.ts";
-export type { IntrospectOptions } from "./_shared_1.d.ts";
-export { modelSource } from "./_shared_1.d.ts";
-export type { ModelSourceOptions } from "./_shared_1.d.ts";
-export { adoptDatabase } from "./_shared_1.d.ts";
-export type { AdoptOptions } from "./_shared_1.d.ts";
-export { generateMigration } from "./_shared_1.d.ts";
-export { pushSchema } from "./_shared_1.d.ts";
-export type { GenerateOptions } from "./_shared_1.d.ts";
-export type { MigrateDownOptions } from "./_shared_1.d.ts";
-export type { MigrateOptions } from "./_shared_1.d.ts";
-export type { MigrateUpOptions } from "./_shared_1.d.ts";
-export type { TrialOptions } from "./_shared_1.d.ts";
-export { migrateDown } from "./_shared_1.d.ts";
-export { migrateUp } from "./_shared_1.d.ts";
-export { migrateUpWithoutEngine } from "./_shared_1.d.ts";
-export type { MigrationStatus } from "./_shared_1.d.ts";
-export { migrationStatus } from "./_shared_1.d.ts";
-export type { Migration } from "./_shared_1.d.ts";
-export { migrationText } from "./_shared_1.d.ts";
-export { readMigrations } from "./_shared_1.d.ts";
-export { writeMigration } from "./_shared_1.d.ts";
 export { model } from "./_shared_1.d.ts";
 export type { ModelClass } from "./_shared_1.d.ts";
 export { open } from "./_shared_1.d.ts";
@@ -280,15 +251,6 @@ export type { StoredColumn } from "./_shared_1.d.ts";
 export type { TableName } from "./_shared_1.d.ts";
 export { value } from "./_shared_1.d.ts";
 export { sql } from "./_shared_1.d.ts";
-export type { ColumnDescription } from "./_shared_1.d.ts";
-export type { ConstraintDescription } from "./_shared_1.d.ts";
-export type { GrantDescription } from "./_shared_1.d.ts";
-export type { OtherDescription } from "./_shared_1.d.ts";
-export type { ReferenceDescription } from "./_shared_1.d.ts";
-export type { Renames } from "./_shared_1.d.ts";
-export type { SchemaDescription } from "./_shared_1.d.ts";
-export type { SchemaDiff } from "./_shared_1.d.ts";
-export type { TableDescription } from "./_shared_1.d.ts";
 export type { DatabaseOptions } from "./_shared_4.d.ts";
 export type { LogEntry } from "./_shared_4.d.ts";
 export { Session } from "./_shared_4.d.ts";

@@ -2270,6 +2270,35 @@ export declare class GrpcError extends Error implements StatusObject {
 	constructor(code: StatusCode, details: string, metadata?: Metadata, options?: ErrorOptions);
 }
 /**
+ * Returns a fetch handler for an `RpcHandler` or an `RpcServer` that also takes the batches of an
+ * `HttpRpcClient` with the option `batch`. Interceptors, limits and deadlines apply to each call, and
+ * each is answered when it ends.
+ *
+ * HTTP middleware runs once for up to 100 calls, sees no method's name, and may end before they do.
+ * Put rate limits and rights for single methods into interceptors.
+ *
+ * @example
+ * ```ts
+ * import { acceptBatches, HttpRpcClient, RpcHandler } from "@groundwork/std/rpc/http";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const Text = { upper: (text: string) => text.toUpperCase() };
+ * const fetch = acceptBatches(new RpcHandler({ services: { Text } }));
+ *
+ * const client = new HttpRpcClient("http://localhost/", { fetch, batch: true });
+ * const text = client.service<typeof Text>("Text");
+ * assertEquals(await Promise.all([text.upper("a"), text.upper("b")]), ["A", "B"]);
+ * ```
+ *
+ * @category Server
+ */
+export declare function acceptBatches(server: {
+	post(request: Request): Promise<Response>;
+} | {
+	fetch(request: Request): Promise<Response>;
+	stats(): unknown;
+}): (request: Request, info?: unknown) => Promise<Response>;
+/**
  * Options of an {@linkcode HttpRpcClient}.
  *
  * @category Clients
@@ -2296,13 +2325,21 @@ export interface HttpRpcClientOptions {
 	codecs?: readonly RpcCodec[];
 	/** The largest result that is accepted, in bytes. @default {16777216} */
 	maxMessageBytes?: number;
+	/**
+	 * Sends the calls of one tick in one request, up to 100, if their headers are equal. The server
+	 * needs `acceptBatches()`. A call with a `signal`, a file or more than 16 KiB travels alone. The
+	 * method of a call that is canceled hears of it when the other calls of its batch have ended.
+	 *
+	 * @default {false}
+	 */
+	batch?: boolean;
 	/** Sends a request. In a test, pass `app.fetch` or `server.post`. @default {the global fetch} */
 	fetch?: (request: Request) => Response | Promise<Response>;
 	/** Closes the client when it aborts. @default {none} */
 	signal?: AbortSignal;
 }
 /**
- * Calls the services of an `RpcServer` with one HTTP request for each call. It holds no connection,
+ * Calls the services of an `RpcServer` with one HTTP request for each call or batch. It holds no connection,
  * so it works behind any load balancer, with serverless functions and in browsers. Arguments may
  * hold a `File`, `Blob` or `FormData`. Streams and `RpcTarget`s need a connection, and fail with the code
  * `unsupported`.

@@ -31,6 +31,7 @@ export { RemoteError } from "../_shared_1.d.ts";
 export { RpcError } from "../_shared_1.d.ts";
 export type { RpcErrorCode } from "../_shared_1.d.ts";
 export type { RpcIssue } from "../_shared_1.d.ts";
+export { acceptBatches } from "../_shared_1.d.ts";
 export { HttpRpcClient } from "../_shared_1.d.ts";
 export type { HttpRpcClientOptions } from "../_shared_1.d.ts";
 export { RpcHandler } from "../_shared_1.d.ts";
