@@ -16,7 +16,7 @@ const MAX_GROWTH = 1.1;
 
 export const PROGRAMS = {
   "One route": {
-    sizeBytes: 208_231,
+    sizeBytes: 200_395,
     code: `import { App } from "@groundwork/std/web/app";
       export default new App().get("/", (c) => c.text("Hello"));`,
   },
@@ -27,15 +27,20 @@ export const PROGRAMS = {
       const users = table("users", { id: integer().primaryKey(), name: text() });
       export default (url) => postgres(url).select().from(users);`,
   },
+  "One `table()`": {
+    sizeBytes: 23_293,
+    code: `import { integer, table, text } from "@groundwork/std/orm/models";
+      export default table("users", { id: integer().primaryKey(), name: text() });`,
+  },
   "`migrateUp()` on PostgreSQL": {
     sizeBytes: 558_182,
-    code: `import { migrateUp } from "@groundwork/std/orm";
+    code: `import { migrateUp } from "@groundwork/std/orm/migrations";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUp(postgres(url), migrations);`,
   },
   "`migrateUpWithoutEngine()`": {
     sizeBytes: 513_839,
-    code: `import { migrateUpWithoutEngine } from "@groundwork/std/orm";
+    code: `import { migrateUpWithoutEngine } from "@groundwork/std/orm/migrations";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUpWithoutEngine(postgres(url), migrations);`,
   },
