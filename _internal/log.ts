@@ -3,7 +3,7 @@ import { describeError, escapeControls, formatTime } from "./log_text.ts";
 import { writeLine } from "./line_writer.ts";
 import { checkOptions, oneOf } from "./options.ts";
 import { type Clock, systemClock } from "./time.ts";
-import { activeSpan } from "./trace/tracer.ts";
+import { findActiveSpan } from "./trace/active_trace.ts";
 
 /**
  * Something that an operator may want to know, with its details as fields.
@@ -67,7 +67,7 @@ export function logEntry<Details extends object>(
   details: Details,
   clock: Clock = systemClock,
 ): LogEntry & Details {
-  const span = activeSpan();
+  const span = findActiveSpan((foreign) => foreign.spanContext());
   const ids = span && { traceId: span.traceId, spanId: span.spanId };
   return { time: new Date(clock.now()), level, message, ...ids, ...details } as LogEntry & Details;
 }

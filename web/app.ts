@@ -11,8 +11,8 @@ import { describeError, escapeControls, formatTime } from "../_internal/log_text
 import { markCopy } from "../_internal/net/request_copies.ts";
 import { ownHandler } from "../_internal/net/request_stand_in.ts";
 import { systemClock } from "../_internal/time.ts";
-import { activeSpan } from "../_internal/trace/active_trace.ts";
-import { isDenoTracing } from "../_internal/trace/open_telemetry.ts";
+import { findActiveSpan } from "../_internal/trace/active_trace.ts";
+import { isDenoTracing, spanNames } from "../_internal/trace/open_telemetry.ts";
 import { Signer } from "./_signer.ts";
 import { type AppOptions, checkAppOptions, MAX_INFLATED_BYTES } from "./app_options.ts";
 import { Context, type ContextHost, type Middleware, type RouteHandler } from "./context.ts";
@@ -583,7 +583,13 @@ function toggleSlash(url: string, path: string, redirect: "add" | "remove"): str
 /** Gives the span that a server has made for a request the name of its route. */
 function nameServerSpan(c: Context): void {
   // Under `request()` there is no server, and the active span is the caller's.
-  const span = "completed" in c.info && !isMounted(c) ? activeSpan() : undefined;
-  span?.updateName(spanNameOf(c.method, c.pattern));
+  if (!("completed" in c.info) || isMounted(c)) return;
+
+  const name = spanNameOf(c.method, c.pattern);
+  const span = findActiveSpan((foreign) => {
+    spanNames.set(foreign, name);
+    return foreign;
+  });
+  span?.updateName(name);
   span?.setAttributes({ "http.route": c.pattern });
 }

@@ -1,7 +1,14 @@
 /** The active trace. It is apart from `Tracer`, which a client that only continues traces does not need. */
 import { builtIn } from "../built_in.ts";
 import { toOtelSpan } from "./lent_span.ts";
-import { activeOtelSpan, contextWith, otelApi, startOtelSpan } from "./open_telemetry.ts";
+import {
+  activeOtelSpan,
+  adoptSpan,
+  contextWith,
+  otelApi,
+  type OtelSpan,
+  startOtelSpan,
+} from "./open_telemetry.ts";
 import { type Attributes, Span } from "./span.ts";
 import type { Tracer } from "./tracer.ts";
 
@@ -95,10 +102,17 @@ export const OTEL_TRACER: SpanStarter = {
  * @category Metrics, tracing and logs
  */
 export function activeSpan(): Span | undefined {
+  return findActiveSpan(adoptSpan);
+}
+
+/** Like {@linkcode activeSpan}, for a caller that needs no `Span` and keeps that class out of bundles. */
+export function findActiveSpan<Adopted>(
+  adopt: (span: OtelSpan) => Adopted,
+): Span | Adopted | undefined {
   const api = otelApi();
   const trace = active?.getStore();
   if (api === undefined) return trace?.span;
-  return activeOtelSpan(api) ?? (trace?.isShared ? undefined : trace?.span);
+  return activeOtelSpan(api, adopt) ?? (trace?.isShared ? undefined : trace?.span);
 }
 
 /** Returns the tracer of the active span; `undefined` outside of any. */

@@ -94,11 +94,22 @@ function isValid(span: OtelSpan): boolean {
 /** Our span for each of OpenTelemetry's, whichever of the two records. */
 export const counterparts: WeakMap<OtelSpan, Span> = new WeakMap();
 
-/** Returns the span that is active in OpenTelemetry's context. */
-export function activeOtelSpan({ context }: OtelApi): Span | undefined {
+/** The names that we have given to spans of OpenTelemetry, which does not tell them. */
+export const spanNames: WeakMap<OtelSpan, string> = /* @__PURE__ */ new WeakMap();
+
+/** Returns the span that is active in OpenTelemetry's context, through `adopt` if we do not know it. */
+export function activeOtelSpan<Adopted>(
+  { context }: OtelApi,
+  adopt: (span: OtelSpan) => Adopted,
+): Span | Adopted | undefined {
   const span = context.active().getValue(SPAN_KEY);
   if (span === undefined) return undefined;
-  return counterparts.get(span) ?? (isValid(span) ? new AdoptedSpan(span) : undefined);
+  return counterparts.get(span) ?? (isValid(span) ? adopt(span) : undefined);
+}
+
+/** Makes our span for one that OpenTelemetry records. */
+export function adoptSpan(span: OtelSpan): Span {
+  return new AdoptedSpan(span, { name: spanNames.get(span) ?? "" });
 }
 
 /** The details of a span that OpenTelemetry is to record. */
