@@ -23,8 +23,8 @@ export function exactValue(source: string, number: number): number | bigint | un
   return source.startsWith("-") ? -magnitude : magnitude;
 }
 
-/** Most texts fail this simple test, which spares them the next one. */
-const LONG_DIGITS = /\d{16}/;
+/** The number of digits of 2^53. */
+const LONG_DIGITS = 16;
 const LONG_INTEGER = /(?:^|[\s:,[])-?\d{16,}(?![\d.eE])/;
 /** Matches in a string too, but not in a fraction. */
 const LONG_WHOLE_PART = /[^\d.]\d{16}/;
@@ -44,10 +44,22 @@ const withLongDigits = /* @__PURE__ */ new WeakSet<object>();
  */
 export function parseJson(text: string): unknown {
   const value = JSON.parse(text);
-  if (!LONG_DIGITS.test(text)) return value;
+  if (!hasLongDigits(text)) return value;
 
   if (typeof value === "object" && LONG_WHOLE_PART.test(text)) withLongDigits.add(value);
   return LONG_INTEGER.test(text) ? reviseLongNumbers(value, text, exactNumber) : value;
+}
+
+/** Like `/\d{16}/`, but reads each possible run from its end, and so skips most characters. */
+function hasLongDigits(text: string): boolean {
+  for (let start = 0, at = LONG_DIGITS - 1; at < text.length;) {
+    const code = text.charCodeAt(at);
+    if (code < 0x30 || code > 0x39) {
+      start = at + 1;
+      at += LONG_DIGITS;
+    } else if (at-- === start) return true;
+  }
+  return false;
 }
 
 /** Replaces each number beyond 2^53 in the value of a JSON text by what `revise` makes of its source. */

@@ -16,6 +16,7 @@ export interface JsonLossOptions {
   readonly exactClass?: new (...parameters: never[]) => object;
 }
 
+const MAX_PLAIN_DEPTH = 64;
 const BOXED = /^\[object (?:String|Number|Boolean)\]$/;
 
 /** The class by its tag, since Jest runs tests in a realm with classes of its own. */
@@ -40,6 +41,34 @@ function isSuspect(value: unknown): boolean {
   return typeof value === "function" || typeof value === "symbol";
 }
 
+/** Recognises plain data without allocating. `false` only means that the full search must decide. */
+function isPlainData(value: unknown, depth: number, takesDates: boolean): boolean {
+  if (typeof value !== "object" || value === null) return !isSuspect(value);
+  if (depth > MAX_PLAIN_DEPTH) return false;
+
+  const members = value as Record<PropertyKey, unknown>;
+  if (members["toJSON"] !== undefined) {
+    return takesDates && members["toJSON"] === Date.prototype.toJSON && value instanceof Date &&
+      !Number.isNaN(value.getTime());
+  }
+  if (Array.isArray(value)) {
+    for (let index = 0; index < value.length; index++) {
+      if (!isPlainData(value[index], depth + 1, takesDates)) return false;
+    }
+    return true;
+  }
+
+  // Namespaces such as `Math`, and `arguments`, have this prototype too.
+  const isRecord = Object.getPrototypeOf(value) === Object.prototype &&
+    members[Symbol.toStringTag] === undefined && members[Symbol.iterator] === undefined;
+  if (!isRecord) return false;
+  for (const key in members) {
+    const member = members[key];
+    if (isSuspect(member) && !isPlainData(member, depth + 1, takesDates)) return false;
+  }
+  return true;
+}
+
 function describe(part: Part, what: string = describeValue(part.value)): string {
   const keys: string[] = [];
   for (let step: Part | undefined = part; step !== undefined; step = step.parent) {
@@ -55,7 +84,9 @@ function describe(part: Part, what: string = describeValue(part.value)): string 
  * @param value A value that `JSON.stringify()` has accepted, and which therefore has no cycle.
  */
 export function findJsonLoss(value: unknown, options: JsonLossOptions = {}): string | undefined {
-  const open: Part[] = isSuspect(value) ? [{ value, key: undefined, parent: undefined }] : [];
+  if (isPlainData(value, 0, !options.refusesText)) return undefined;
+
+  const open: Part[] = [{ value, key: undefined, parent: undefined }];
   for (let part = open.pop(); part !== undefined; part = open.pop()) {
     if (typeof part.value !== "object" || ArrayBuffer.isView(part.value)) return describe(part);
     if (options.exactClass && part.value instanceof options.exactClass) continue;
