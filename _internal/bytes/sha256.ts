@@ -1,6 +1,7 @@
-/** SHA-256 (FIPS 180-4) for hosts without `node:crypto`, whose own digest is only asynchronous. */
+/** SHA-256 (FIPS 180-4) for short input, where a call of `node:crypto` costs more than the hashing. */
 
 const BLOCK_BYTES = 64;
+const DIGEST_BYTES = 32;
 const ROUNDS = 64;
 /** The padding has at least the byte 0x80, and the length in eight bytes. */
 const MIN_PADDING_BYTES = 9;
@@ -9,6 +10,8 @@ interface Constants {
   initial: Int32Array;
   rounds: Int32Array;
 }
+
+type State = Record<0 | 1 | 2 | 3 | 4 | 5 | 6 | 7, number>;
 
 let constants: Constants | undefined;
 
@@ -28,20 +31,26 @@ function rotate(word: number, bits: number): number {
   return word >>> bits | word << 32 - bits;
 }
 
-function pad(message: Uint8Array): DataView {
-  const blocks = Math.ceil((message.length + MIN_PADDING_BYTES) / BLOCK_BYTES);
-  const padded = new Uint8Array(blocks * BLOCK_BYTES);
-  padded.set(message);
-  padded[message.length] = 0x80;
+/** The message schedule, whose first 16 words are the block. */
+const words = /* @__PURE__ */ new Int32Array(ROUNDS);
 
-  const view = new DataView(padded.buffer);
-  view.setBigUint64(padded.length - 8, BigInt(message.length) * 8n);
-  return view;
+/** Reads the block at an offset. The byte 0x80 and zeros follow the end of the message. */
+function readBlock(message: Uint8Array, offset: number): void {
+  const end = Math.min(message.length - offset, BLOCK_BYTES);
+  let at = 0;
+  for (; at + 4 <= end; at += 4) {
+    const from = offset + at;
+    words[at >> 2] = message[from]! << 24 | message[from + 1]! << 16 | message[from + 2]! << 8 |
+      message[from + 3]!;
+  }
+  for (; at < BLOCK_BYTES; at++) {
+    const byte = at < end ? message[offset + at]! : at === end ? 0x80 : 0;
+    words[at >> 2] = words[at >> 2]! << 8 | byte;
+  }
 }
 
-function scheduleOf(padded: DataView, offset: number): Int32Array {
-  const words = new Int32Array(ROUNDS);
-  for (let i = 0; i < 16; i++) words[i] = padded.getInt32(offset + 4 * i);
+/** Adds the block that was read to a state. The working variables have the standard's names. */
+function compress(state: Int32Array): void {
   for (let i = 16; i < ROUNDS; i++) {
     const far = words[i - 15]!;
     const near = words[i - 2]!;
@@ -49,37 +58,62 @@ function scheduleOf(padded: DataView, offset: number): Int32Array {
     const sigma1 = rotate(near, 17) ^ rotate(near, 19) ^ near >>> 10;
     words[i] = words[i - 16]! + sigma0 + words[i - 7]! + sigma1;
   }
-  return words;
-}
 
-/** Advances the eight working variables, which the standard calls a to h, by one round. */
-function runRound(state: Int32Array, input: number): void {
-  const a = state[0]!;
-  const e = state[4]!;
-  const choice = e & state[5]! ^ ~e & state[6]!;
-  const majority = a & state[1]! ^ a & state[2]! ^ state[1]! & state[2]!;
-  const first = state[7]! + (rotate(e, 6) ^ rotate(e, 11) ^ rotate(e, 25)) + choice + input;
-  const second = (rotate(a, 2) ^ rotate(a, 13) ^ rotate(a, 22)) + majority;
-
-  state.copyWithin(1, 0);
-  state[0] = first + second;
-  state[4]! += first;
-}
-
-/** Returns the digest. It is meant for short input, such as a secret or a cookie. */
-export function sha256(message: Uint8Array): Uint8Array<ArrayBuffer> {
-  const { initial, rounds } = constants ??= makeConstants();
-  const padded = pad(message);
-  const hash = initial.slice();
-
-  for (let offset = 0; offset < padded.byteLength; offset += BLOCK_BYTES) {
-    const words = scheduleOf(padded, offset);
-    const state = hash.slice();
-    for (let i = 0; i < ROUNDS; i++) runRound(state, words[i]! + rounds[i]!);
-    for (let i = 0; i < hash.length; i++) hash[i]! += state[i]!;
+  const { rounds } = constants!;
+  let { 0: a, 1: b, 2: c, 3: d, 4: e, 5: f, 6: g, 7: h } = state as unknown as State;
+  for (let i = 0; i < ROUNDS; i++) {
+    const choice = e & f ^ ~e & g;
+    const majority = a & b ^ a & c ^ b & c;
+    const input = words[i]! + rounds[i]!;
+    const first = h + (rotate(e, 6) ^ rotate(e, 11) ^ rotate(e, 25)) + choice + input | 0;
+    const second = (rotate(a, 2) ^ rotate(a, 13) ^ rotate(a, 22)) + majority;
+    h = g;
+    g = f;
+    f = e;
+    e = d + first | 0;
+    d = c;
+    c = b;
+    b = a;
+    a = first + second | 0;
   }
 
-  const digest = new DataView(new ArrayBuffer(hash.byteLength));
-  for (let i = 0; i < hash.length; i++) digest.setInt32(4 * i, hash[i]!);
-  return new Uint8Array(digest.buffer);
+  state[0]! += a;
+  state[1]! += b;
+  state[2]! += c;
+  state[3]! += d;
+  state[4]! += e;
+  state[5]! += f;
+  state[6]! += g;
+  state[7]! += h;
+}
+
+function initialState(): Int32Array {
+  return (constants ??= makeConstants()).initial.slice();
+}
+
+/** Hashes a block of 64 bytes with which many messages begin, for {@linkcode sha256}. */
+export function hashPrefix(block: Uint8Array): Int32Array {
+  const state = initialState();
+  readBlock(block, 0);
+  compress(state);
+  return state;
+}
+
+/** Returns the digest of a message, or of the block of `prefix` followed by the message. */
+export function sha256(message: Uint8Array, prefix?: Int32Array): Uint8Array<ArrayBuffer> {
+  const state = prefix?.slice() ?? initialState();
+  const bits = (message.length + (prefix ? BLOCK_BYTES : 0)) * 8;
+  const end = message.length + MIN_PADDING_BYTES;
+  for (let offset = 0; offset < end; offset += BLOCK_BYTES) {
+    readBlock(message, offset);
+    if (offset + BLOCK_BYTES >= end) {
+      words[14] = bits / 2 ** 32;
+      words[15] = bits;
+    }
+    compress(state);
+  }
+
+  const digest = new Uint8Array(DIGEST_BYTES);
+  for (let i = 0; i < DIGEST_BYTES; i++) digest[i] = state[i >> 2]! >> 24 - 8 * (i & 3);
+  return digest;
 }
