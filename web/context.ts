@@ -188,15 +188,13 @@ interface ContentType {
 }
 
 function contentType(type: string): ContentType {
-  // Deno's `clone()` loses a type that was given in an object, but not in a list.
-  return { type, init: { headers: [["content-type", type]] } };
+  return { type, init: { headers: { "content-type": type } } };
 }
 
-/** As the platform writes it, for a response without headers of its own is the cheapest there is. */
-function typed(body: BodyInit | null, status: number, { type, init }: ContentType): Response {
-  if (status === 200) return new Response(body, init);
-  const response = new Response(body, { status });
-  response.headers.set("content-type", type);
+function typed(body: BodyInit | null, status: number, { init }: ContentType): Response {
+  const response = new Response(body, status === 200 ? init : { status, headers: init.headers! });
+  // Deno's `clone()` loses the type until the headers have been looked at.
+  void response.headers;
   return response;
 }
 

@@ -113,13 +113,10 @@ function copyPlatformResponse(response: Response, owner?: StreamOwner): Response
   }
   if (body === null) return new Response(null, response);
 
-  const { status, statusText, fields, memo } = readResponse(response);
-  if (memo !== undefined) {
-    // Deno's `clone()` loses a JSON or text type that was given in an object, but not in a list.
-    return new Response(body as BodyInit, { status, headers: [["content-type", fields[0]![1]]] });
-  }
-
-  const copy = new Response(body as BodyInit, { status, statusText });
+  const { status, statusText, fields } = readResponse(response);
+  // Checking the options is most of the constructor's work.
+  const init = status === 200 && statusText === "" ? undefined : { status, statusText };
+  const copy = new Response(body as BodyInit, init);
   copy.headers.delete("content-type");
   return withCheckedFields(copy, fields);
 }

@@ -256,8 +256,8 @@ export class ResponseState {
    * Each copy of the platform's own costs as much as making it.
    */
   get takesStandIns(): boolean {
-    return this.#serverTakesStandIns() ||
-      (REPLACES_STAND_INS && this.#hasMiddleware && !this.#isHandedOver);
+    const isCopied = this.#hasMiddleware || this.#staged !== undefined;
+    return this.#serverTakesStandIns() || (REPLACES_STAND_INS && isCopied && !this.#isHandedOver);
   }
 
   #serverTakesStandIns(): boolean {

@@ -63,10 +63,7 @@ export function decodeSegments(path: string): string[] {
  * `/proxy/https://example.com/` they belong to a URL.
  */
 export function normalizePath(path: string): string {
-  if (
-    !path.includes("//") && !path.includes("/.") && !path.includes("\\") &&
-    !(path.includes("%") && /%2e/i.test(path))
-  ) return path;
+  if (!MAY_BE_ABNORMAL.test(path)) return path;
   const resolved: string[] = [];
   const segments = path.replaceAll("\\", "/").split("/");
   for (let index = 1; index < segments.length; index++) {
@@ -92,6 +89,8 @@ export function normalizePath(path: string): string {
 
 /** One dot or two, each of them as it is or encoded. */
 const DOTS = /^(?:\.|%2e)(\.|%2e)?$/i;
+/** An empty segment, a dot segment or a backslash. */
+const MAY_BE_ABNORMAL = /\/[/.]|\\|%2e/i;
 
 /** The raw path of an absolute URL or an origin-form target, without query and fragment. */
 export function pathOf(url: string): string {
