@@ -12,6 +12,7 @@ import {
   rangeApplies,
   type Validators,
 } from "./_conditional.ts";
+import type { FileCache } from "./_file_cache.ts";
 import { plain } from "./_plain_response.ts";
 import { type ByteRange, parseRange } from "./_range.ts";
 import { type FileIdentity, fileStream, type Part } from "./_stream.ts";
@@ -39,6 +40,7 @@ export interface SentFile {
   info: Deno.FileInfo;
   /** Whether a variant beside it may be sent, by its real path. */
   isAllowed: ((realPath: string) => boolean) | undefined;
+  cache?: FileCache;
 }
 
 interface Variant {
@@ -50,7 +52,7 @@ interface Variant {
 /** Answers a `GET` or `HEAD` with the file. */
 export async function sendFile(
   request: Request,
-  { path, askedPath, info: original, isAllowed }: SentFile,
+  { path, askedPath, info: original, isAllowed, cache }: SentFile,
   options: ServeFileOptions,
   lookUpType: TypeLookup,
 ): Promise<Response> {
@@ -70,9 +72,10 @@ export async function sendFile(
       }
     }
   }
+  const kept = cache?.find(variant.path, variant.info);
   // Opened before the head is answered, so that a file that may not be read is a 403.
-  using file = Deno.openSync(variant.path, { read: true });
-  const info = file.statSync();
+  using file = kept ? undefined : Deno.openSync(variant.path, { read: true });
+  const info = file?.statSync() ?? variant.info;
   if (!info.isFile) return plain(404);
   const size = info.size;
   const validators = await makeValidators(variant, info, options.etag ?? "auto");
@@ -90,10 +93,14 @@ export async function sendFile(
   const chunkBytes = Math.max(1, options.chunkBytes ?? CHUNK_BYTES);
   const [part] = parts;
   if (parts.length === 1 && part !== undefined && !(part instanceof Uint8Array)) {
+    const keep = cache?.prepare(variant.path, info);
     const whole = part.length <= Math.min(chunkBytes, CHUNK_BYTES)
-      ? readNow(file, part)
+      ? kept?.slice(part.start, part.start + part.length) ?? readNow(file!, part)
       : undefined;
-    if (whole !== undefined) return withFields(responseOwning(whole, { status }), headers);
+    if (whole !== undefined) {
+      keep?.(whole);
+      return withFields(responseOwning(whole, status === 200 ? undefined : { status }), headers);
+    }
   }
   const identity: FileIdentity = { path: variant.path, dev: info.dev, ino: info.ino, size };
   return withFields(new Response(fileStream(identity, parts, chunkBytes), { status }), headers);

@@ -9,6 +9,7 @@
  */
 import { systemClock } from "../../_internal/time.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
+import { FileCache } from "./_file_cache.ts";
 import { FILE_RULES } from "./_file_rules.ts";
 import { absolutePath, join } from "../../_internal/disk/file_names.ts";
 import { dropBody } from "../request/headers.ts";
@@ -100,6 +101,9 @@ export interface StaticFilesOptions extends ServeFileOptions {
 }
 
 const ROOT_KEPT_MS = 1_000;
+
+/** Shared by all folders, so that its limits hold for the process. */
+const cache = /* @__PURE__ */ new FileCache();
 
 /**
  * The result of {@linkcode staticFiles}: a fetch handler, a route's handler and a middleware.
@@ -288,7 +292,7 @@ class Folder {
     if (!info.isDirectory) {
       // A trailing slash names a directory, and a file is none.
       if (pathname.endsWith("/")) return plain(404);
-      const file = { path: real, askedPath: asked, info, isAllowed };
+      const file = { path: real, askedPath: asked, info, isAllowed, cache };
       return await sendFile(request, file, options, await registeredTypes());
     }
     if (!pathname.endsWith("/")) return redirectToDirectory(request.url);
@@ -298,7 +302,7 @@ class Folder {
         const path = Deno.realPathSync(askedIndex);
         const indexInfo = Deno.statSync(path);
         if (isAllowed(path) && indexInfo.isFile) {
-          const file = { path, askedPath: askedIndex, info: indexInfo, isAllowed };
+          const file = { path, askedPath: askedIndex, info: indexInfo, isAllowed, cache };
           return await sendFile(request, file, options, await registeredTypes());
         }
       } catch (error) {
