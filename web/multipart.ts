@@ -140,8 +140,8 @@ class Splitter {
   readonly #reader: ChunkReader;
   readonly #delimiter: Uint8Array;
   readonly #search: ByteSearch;
-  /** The unconsumed input. The first boundary has no line before it: it gets one. */
-  #buffer: Uint8Array = new Uint8Array([CR, LF]);
+  /** The unconsumed input. */
+  #buffer: Uint8Array = NOTHING;
 
   constructor(reader: ChunkReader, boundary: string) {
     this.#reader = reader;
@@ -155,6 +155,19 @@ class Splitter {
     const { value } = await this.#reader.read();
     if (value === undefined) bad("it ends before its last boundary");
     this.#buffer = this.#buffer.length === 0 ? value : concat([this.#buffer, value]);
+  }
+
+  /** Takes the first boundary, which needs no line before it, and ignores any preamble. */
+  async start(): Promise<void> {
+    await this.#fill();
+    const boundary = this.#delimiter.subarray(2);
+    if (startsWith(this.#buffer, boundary)) {
+      this.#buffer = this.#buffer.subarray(boundary.length);
+      return;
+    }
+
+    this.#buffer = concat([this.#delimiter.subarray(0, 2), this.#buffer]);
+    while (await this.next() !== undefined);
   }
 
   /** The next stretch of what lies before the boundary; `undefined` at the boundary, which is taken. */
@@ -448,8 +461,7 @@ async function* partsOf(
   const splitter = new Splitter(open() ?? bad("there is no body"), boundary);
   let isFinished = false;
   try {
-    // The preamble before the first boundary is ignored.
-    while (await splitter.next() !== undefined);
+    await splitter.start();
     for (let count = 1; await splitter.hasPart(); count++) {
       if (count > all.parts) throw new HttpError(413, "The form has too many parts");
       const part = new MultipartPart(splitter, await splitter.head(all.headerBytes), all, type);
