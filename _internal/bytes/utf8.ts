@@ -11,6 +11,8 @@ const utf8Slice: Slice = globalThis.Buffer?.prototype.utf8Slice ??
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** Up to here characters are put together by hand, which is quicker still. */
 const SHORT_BYTES = 12;
+/** Beyond this, Deno's `TextDecoder` is the quicker one, by two to six times for 200 KB. */
+const LONG_BYTES = 16_384;
 
 /** A short text of ASCII characters; `undefined` if there are others. */
 function shortText(buf: Uint8Array, start: number, end: number): string | undefined {
@@ -36,7 +38,9 @@ function shortText(buf: Uint8Array, start: number, end: number): string | undefi
 export function decodeUtf8(buf: Uint8Array, start: number, end: number): string | undefined {
   const short = end - start > SHORT_BYTES ? undefined : shortText(buf, start, end);
   if (short !== undefined) return short;
-  const text = utf8Slice.call(buf, start, end);
+  const text = end - start > LONG_BYTES
+    ? loose.decode(buf.subarray(start, end))
+    : utf8Slice.call(buf, start, end);
   if (!text.includes("\ufffd")) return text;
   // The character may stand there itself.
   try {

@@ -7,19 +7,42 @@ import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 
 const BUFFER_BYTES = 16_384;
 /** Buffers that grew beyond this are not kept. */
-const MAX_KEPT_BYTES = 131_072;
+export const MAX_KEPT_BYTES = 2 * 1024 * 1024;
+const MAX_POOL_BYTES = 8 * 1024 * 1024;
 const MAX_KEPT = 64;
 /** Turns of the microtask queue in which handlers that run may add their frames to a write. */
 const GATHERING_TURNS = 6;
 
 /** Buffers that no connection needs just now: an idle connection holds none. */
-export interface BufferPool {
-  /** The size of a new buffer. */
-  readonly sizeBytes: number;
-  readonly kept: ByteWriter[];
+export class BufferPool {
+  readonly #sizeBytes: number;
+  readonly #kept: ByteWriter[] = [];
+  #keptBytes = 0;
+
+  /** `sizeBytes` is the size of a new buffer. */
+  constructor(sizeBytes: number) {
+    this.#sizeBytes = sizeBytes;
+  }
+
+  take(): ByteWriter {
+    const sink = this.#kept.pop();
+    this.#keptBytes -= sink?.bytes.length ?? 0;
+    return sink ?? new ByteWriter(this.#sizeBytes);
+  }
+
+  /** Takes back a buffer that nothing reads any more. */
+  keep(sink: ByteWriter): void {
+    sink.length = 0;
+    const { length } = sink.bytes;
+    const hasRoom = this.#kept.length < MAX_KEPT && this.#keptBytes + length <= MAX_POOL_BYTES;
+    if (!hasRoom || length > MAX_KEPT_BYTES) return;
+
+    this.#kept.push(sink);
+    this.#keptBytes += length;
+  }
 }
 
-const POOL: BufferPool = { sizeBytes: BUFFER_BYTES, kept: [] };
+const POOL: BufferPool = /* @__PURE__ */ new BufferPool(BUFFER_BYTES);
 const NOTHING = /* @__PURE__ */ new ByteWriter(0);
 
 export class Output {
@@ -61,7 +84,7 @@ export class Output {
 
   /** Gives the buffer to append to; what is appended is written soon. */
   open(): ByteWriter {
-    if (this.sink === NOTHING) this.sink = take(this.#pool);
+    if (this.sink === NOTHING) this.sink = this.#pool.take();
     if (!this.#isWriting) {
       this.#isWriting = true;
       this.#write();
@@ -120,7 +143,7 @@ export class Output {
       for (let turn = 0; turn < GATHERING_TURNS; turn++) await undefined;
       while (this.sink.length > 0) {
         const { sink } = this;
-        this.sink = take(this.#pool);
+        this.sink = this.#pool.take();
         let offset = 0;
         while (offset < sink.length) {
           const rest = sink.bytes.subarray(offset, sink.length);
@@ -130,9 +153,9 @@ export class Output {
           offset += await writing ?? rest.length;
           this.#stalledSinceMs = this.#writingBytes = 0;
         }
-        keep(this.#pool, sink);
+        this.#pool.keep(sink);
       }
-      keep(this.#pool, this.sink);
+      this.#pool.keep(this.sink);
       this.sink = NOTHING;
       this.#isWriting = false;
     } catch (error) {
@@ -151,13 +174,4 @@ export class Output {
     this.#emptied?.resolve();
     this.#emptied = undefined;
   }
-}
-
-function take({ kept, sizeBytes }: BufferPool): ByteWriter {
-  return kept.pop() ?? new ByteWriter(sizeBytes);
-}
-
-function keep({ kept }: BufferPool, sink: ByteWriter): void {
-  sink.length = 0;
-  if (kept.length < MAX_KEPT && sink.bytes.length <= MAX_KEPT_BYTES) kept.push(sink);
 }

@@ -6,7 +6,8 @@
  */
 import { decodeUtf8 } from "../../_internal/bytes/utf8.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
-import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
+import type { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
+import { BufferPool, MAX_KEPT_BYTES } from "../http2/output.ts";
 import type { Input } from "../server/http1_input.ts";
 import type { WebSocketLimits } from "./types.ts";
 import {
@@ -25,11 +26,13 @@ export interface Received {
   readonly opcode: Opcode;
   readonly isCompressed: boolean;
   readonly payload: Uint8Array;
-  /** The payload lies in the input, and is valid only until that is filled again. */
+  /** The payload is valid only until the next frame is asked for, or the input is filled again. */
   readonly isBorrowed: boolean;
 }
 
 const RESERVED = 0x70;
+/** For messages that come in pieces. New memory costs more than filling it does. */
+const BUFFERS = /* @__PURE__ */ new BufferPool(0);
 
 /** @throws {Violation} If the bytes are not UTF-8. */
 export function decodeText(bytes: Uint8Array): string {
@@ -60,6 +63,8 @@ export class FrameReader {
   #fragments = 0;
   #gathered: ByteWriter | undefined;
   #validBytes = 0;
+  /** The buffer of the last message, which its receiver may still be reading. */
+  #lent: ByteWriter | undefined;
 
   constructor(input: Input, limits: WebSocketLimits, isServer: boolean, mayCompress: boolean) {
     this.#input = input;
@@ -73,6 +78,9 @@ export class FrameReader {
    * @throws {Violation} As soon as the bytes show one.
    */
   next(): Received | undefined {
+    if (this.#lent !== undefined) BUFFERS.keep(this.#lent);
+    this.#lent = undefined;
+
     const input = this.#input;
     while (this.#left >= 0 || this.#readHeader()) {
       const isWhole = input.end - input.start >= this.#left;
@@ -84,10 +92,13 @@ export class FrameReader {
       const piece = this.#take();
       const isLast = isWhole && (this.#first & FIN) !== 0;
       if (isLast && this.#gathered === undefined) return this.#endMessage(piece, true);
-      const gathered = this.#gathered ??= new ByteWriter(0);
+      const gathered = this.#gathered ??= BUFFERS.take();
       gathered.append(piece);
       const payload = gathered.bytes.subarray(0, gathered.length);
-      if (isLast) return this.#endMessage(payload, false);
+      if (isLast) {
+        if (gathered.bytes.length <= MAX_KEPT_BYTES) this.#lent = gathered;
+        return this.#endMessage(payload, this.#lent !== undefined);
+      }
       if ((this.#opening & ~FIN) === Opcode.Text) {
         this.#validBytes += checkTextSoFar(payload.subarray(this.#validBytes));
       }

@@ -1,6 +1,6 @@
 /** Writes frames in the order in which they were given, many in one write. */
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
-import { type BufferPool, Output } from "../http2/output.ts";
+import { BufferPool, Output } from "../http2/output.ts";
 import { utf8Length } from "../server/http1_output.ts";
 import type { MessageDeflate } from "./_deflate.ts";
 import { applyMask, COMPRESSED, FIN, MASKED, Opcode } from "./protocol.ts";
@@ -10,7 +10,7 @@ const MAX_HEADER_BYTES = 14;
 /** Up to this many ASCII characters a loop beats the encoder. */
 const LOOP_CHARS = 128;
 /** A broadcast takes a buffer for each of thousands of sockets, so they start small. */
-const BUFFERS: BufferPool = { sizeBytes: 256, kept: [] };
+const BUFFERS: BufferPool = /* @__PURE__ */ new BufferPool(256);
 const encoder = new TextEncoder();
 const keys = new Int32Array(1_024);
 let keysLeft = 0;
