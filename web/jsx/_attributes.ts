@@ -39,13 +39,15 @@ export interface AttributeWriter {
   readonly write: (value: unknown) => string;
   /** The text before a value, ` name="`. It is empty if the attribute never has a value. */
   readonly start: string;
+  /** `start` after the quote that ends another value. */
+  readonly startAfterValue: string;
   /** Returns the text between the quotes. */
   readonly escape: Escaper;
 }
 
 /** Returns the writer of an attribute that never has a value. */
 function withoutValue(write: AttributeWriter["write"]): AttributeWriter {
-  return { write, start: "", escape: toText };
+  return { write, start: "", startAfterValue: "", escape: toText };
 }
 
 /** Returns the writer of a prop on an element, whose name is in lower case. */
@@ -79,7 +81,7 @@ export function attributeWriter(element: string, prop: string): AttributeWriter 
     }
     return start + escape(value) + '"';
   };
-  return { write, start, escape };
+  return { write, start, startAfterValue: ['"', start].join(""), escape };
 }
 
 /** A spread of parsed JSON could bring this prop, so it does not prove that the author trusts it. */

@@ -71,12 +71,25 @@ export class Tag {
     if (this.element === "input") props = withTimeTexts(props);
 
     let html = "";
+    let isInValue = false;
     for (const prop in props) {
       // In this form the engine needs neither a list of the keys nor a search for each.
       if (prop === "children" || !hasOwnProperty.call(props, prop)) continue;
-      html += this.writerOf(prop).write(props[prop]);
+
+      // Each piece costs an allocation, so the quote that ends a value goes with the next piece.
+      const writer = this.writerOf(prop);
+      const value = props[prop];
+      if (typeof value === "string" && writer.start !== "") {
+        html += isInValue ? writer.startAfterValue : writer.start;
+        html += writer.escape(value);
+        isInValue = true;
+      } else {
+        if (isInValue) html += '"';
+        html += writer.write(value);
+        isInValue = false;
+      }
     }
-    return html === "" ? this.#bare : this.start + html + ">";
+    return html === "" ? this.#bare : this.start + html + (isInValue ? '">' : ">");
   }
 }
 
