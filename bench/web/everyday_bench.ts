@@ -85,6 +85,16 @@ async function posting(body: BodyInit, type?: string): Promise<RequestInit> {
   return { method: "POST", body: bytes, headers };
 }
 
+const small = both((app) => {
+  app.get("/", (c: Untyped) => c.text("Hello"));
+  app.get("/users/:id", (c: Untyped) => {
+    c.header("cache-control", "no-store");
+    return c.json({ id: c.req.param("id"), page: c.req.query("page") });
+  });
+});
+await addServed("a small route", small, ["/"]);
+await addServed("a small route with a header", small, ["/users/7?page=2"]);
+
 const ENDINGS = ["", "/:id", "/:id/comments", "/:id/comments/:comment"];
 for (const count of [200, 1_000]) {
   const patterns = Array.from(
@@ -156,6 +166,42 @@ for (const kilobytes of [2, 100, 2_000]) {
   const path = `/assets/${kilobytes}.bin`;
   Deno.writeFileSync(join(root, path), new Uint8Array(kilobytes * 1_000));
   await addServed(`a file of ${kilobytes} KB`, files, [path]);
+}
+
+const SESSION_KEY = crypto.randomUUID();
+const { getSignedCookie, setSignedCookie } = await hono("/cookie");
+const sessions = both((app, isOurs) => {
+  if (isOurs) {
+    app.use(web.session({ keys: [SESSION_KEY] }));
+    app.get("/", (c: Untyped) => c.json({ user: c.get("session").get("user") }));
+    app.get("/visit", (c: Untyped) => {
+      const session = c.get("session");
+      session.set("user", "ada");
+      session.set("visits", (session.get("visits") ?? 0) + 1);
+      return c.text("Welcome");
+    });
+    return;
+  }
+
+  const read = async (c: Untyped) => JSON.parse(await getSignedCookie(c, SESSION_KEY, "s") || "{}");
+  app.get("/", async (c: Untyped) => c.json({ user: (await read(c)).user }));
+  app.get("/visit", async (c: Untyped) => {
+    const values = JSON.stringify({ user: "ada", visits: ((await read(c)).visits ?? 0) + 1 });
+    await setSignedCookie(c, "s", values, SESSION_KEY, { httpOnly: true, sameSite: "Lax" });
+    return c.text("Welcome");
+  });
+});
+
+async function askingWithSession(app: Untyped, path: string) {
+  const [cookie] = (await app.request("/visit")).headers.get("set-cookie").split(";");
+  return asking(app.fetch, "http://localhost", [path], { headers: { cookie } });
+}
+
+for (const [use, path] of [["is read", "/"], ["changes", "/visit"]] as const) {
+  await addRow(`web: a signed session that ${use}`, {
+    groundwork: await askingWithSession(sessions.ours, path),
+    hono: await askingWithSession(sessions.theirs, path),
+  });
 }
 
 const FROM_A_PAGE = {
