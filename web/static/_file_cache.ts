@@ -3,6 +3,7 @@
  * while a new `stat` gives the same inode, size and times.
  */
 import { systemClock } from "../../_internal/time.ts";
+import type { ContentCache } from "./_send.ts";
 
 const MAX_FILE_BYTES = 131_072;
 const MAX_TOTAL_BYTES = 8 * 1024 * 1024;
@@ -18,12 +19,11 @@ interface Entry {
   readonly expiresAtMs: number;
 }
 
-export class FileCache {
+export class FileCache implements ContentCache {
   /** By path, the oldest first. */
   readonly #entries = new Map<string, Entry>();
   #totalBytes = 0;
 
-  /** Returns the content of a file that is unchanged. The caller must not change it. */
   find(path: string, info: Deno.FileInfo): Uint8Array<ArrayBuffer> | undefined {
     const entry = this.#entries.get(path);
     if (entry === undefined) return undefined;
@@ -35,10 +35,6 @@ export class FileCache {
     return undefined;
   }
 
-  /**
-   * Returns a function that keeps a copy of the file's content, if the file may be kept. Call this
-   * before reading, so that any change after the reading gets another time.
-   */
   prepare(path: string, info: Deno.FileInfo): ((bytes: Uint8Array) => void) | undefined {
     const { size, mtime, ctime } = info;
     if (size > MAX_FILE_BYTES || !mtime || !ctime || this.#entries.has(path)) return undefined;

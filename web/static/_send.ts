@@ -12,7 +12,6 @@ import {
   rangeApplies,
   type Validators,
 } from "./_conditional.ts";
-import type { FileCache } from "./_file_cache.ts";
 import { plain } from "./_plain_response.ts";
 import { type ByteRange, parseRange } from "./_range.ts";
 import { type FileIdentity, fileStream, type Part } from "./_stream.ts";
@@ -31,6 +30,17 @@ const CODING_SUFFIX: Readonly<Record<Coding, string>> = { br: ".br", gzip: ".gz"
 /** Returns the content type for an extension such as `".png"`, if it knows one. */
 export type TypeLookup = (extension: string) => string | undefined;
 
+/** The content of small files, kept in memory. */
+export interface ContentCache {
+  /** Returns the content of a file that is unchanged. The caller must not change it. */
+  find(path: string, info: Deno.FileInfo): Uint8Array<ArrayBuffer> | undefined;
+  /**
+   * Returns a function that keeps a copy of the file's content, if the file may be kept. Call this
+   * before reading, so that any change after the reading gets another time.
+   */
+  prepare(path: string, info: Deno.FileInfo): ((bytes: Uint8Array) => void) | undefined;
+}
+
 /** A file to send. */
 export interface SentFile {
   /** Its real path, from which it is read. */
@@ -40,7 +50,7 @@ export interface SentFile {
   info: Deno.FileInfo;
   /** Whether a variant beside it may be sent, by its real path. */
   isAllowed: ((realPath: string) => boolean) | undefined;
-  cache?: FileCache;
+  cache?: ContentCache;
 }
 
 interface Variant {
