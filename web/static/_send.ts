@@ -30,6 +30,17 @@ const CODING_SUFFIX: Readonly<Record<Coding, string>> = { br: ".br", gzip: ".gz"
 /** Returns the content type for an extension such as `".png"`, if it knows one. */
 export type TypeLookup = (extension: string) => string | undefined;
 
+/** The content of small files, kept in memory. */
+export interface ContentCache {
+  /** Returns the content of a file that is unchanged. The caller must not change it. */
+  find(path: string, info: Deno.FileInfo): Uint8Array<ArrayBuffer> | undefined;
+  /**
+   * Returns a function that keeps a copy of the file's content, if the file may be kept. Call this
+   * before reading, so that any change after the reading gets another time.
+   */
+  prepare(path: string, info: Deno.FileInfo): ((bytes: Uint8Array) => void) | undefined;
+}
+
 /** A file to send. */
 export interface SentFile {
   /** Its real path, from which it is read. */
@@ -39,6 +50,7 @@ export interface SentFile {
   info: Deno.FileInfo;
   /** Whether a variant beside it may be sent, by its real path. */
   isAllowed: ((realPath: string) => boolean) | undefined;
+  cache?: ContentCache;
 }
 
 interface Variant {
@@ -50,7 +62,7 @@ interface Variant {
 /** Answers a `GET` or `HEAD` with the file. */
 export async function sendFile(
   request: Request,
-  { path, askedPath, info: original, isAllowed }: SentFile,
+  { path, askedPath, info: original, isAllowed, cache }: SentFile,
   options: ServeFileOptions,
   lookUpType: TypeLookup,
 ): Promise<Response> {
@@ -70,9 +82,10 @@ export async function sendFile(
       }
     }
   }
+  const kept = cache?.find(variant.path, variant.info);
   // Opened before the head is answered, so that a file that may not be read is a 403.
-  using file = Deno.openSync(variant.path, { read: true });
-  const info = file.statSync();
+  using file = kept ? undefined : Deno.openSync(variant.path, { read: true });
+  const info = file?.statSync() ?? variant.info;
   if (!info.isFile) return plain(404);
   const size = info.size;
   const validators = await makeValidators(variant, info, options.etag ?? "auto");
@@ -90,10 +103,14 @@ export async function sendFile(
   const chunkBytes = Math.max(1, options.chunkBytes ?? CHUNK_BYTES);
   const [part] = parts;
   if (parts.length === 1 && part !== undefined && !(part instanceof Uint8Array)) {
+    const keep = cache?.prepare(variant.path, info);
     const whole = part.length <= Math.min(chunkBytes, CHUNK_BYTES)
-      ? readNow(file, part)
+      ? kept?.slice(part.start, part.start + part.length) ?? readNow(file!, part)
       : undefined;
-    if (whole !== undefined) return withFields(responseOwning(whole, { status }), headers);
+    if (whole !== undefined) {
+      keep?.(whole);
+      return withFields(responseOwning(whole, status === 200 ? undefined : { status }), headers);
+    }
   }
   const identity: FileIdentity = { path: variant.path, dev: info.dev, ino: info.ino, size };
   return withFields(new Response(fileStream(identity, parts, chunkBytes), { status }), headers);
