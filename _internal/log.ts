@@ -3,7 +3,7 @@ import { describeError, escapeControls, formatTime } from "./log_text.ts";
 import { writeLine } from "./line_writer.ts";
 import { checkOptions, oneOf } from "./options.ts";
 import { type Clock, systemClock } from "./time.ts";
-import { activeSpan } from "./trace/tracer.ts";
+import { activeSpan } from "./trace/active_trace.ts";
 
 /**
  * Something that an operator may want to know, with its details as fields.

@@ -3,14 +3,25 @@
 type Slice = (this: Uint8Array, start: number, end: number) => string;
 
 const loose = new TextDecoder("utf-8", { ignoreBOM: true });
-/** The method of `Buffer` takes a quarter of the time of `TextDecoder`, and needs no view of its own. A browser lacks it. */
-const utf8Slice: Slice = globalThis.Buffer?.prototype.utf8Slice ??
-  function (this: Uint8Array, start: number, end: number) {
-    return loose.decode(this.subarray(start, end));
-  };
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** Up to here characters are put together by hand, which is quicker still. */
 const SHORT_BYTES = 12;
+
+function sliceWithDecoder(this: Uint8Array, start: number, end: number): string {
+  return loose.decode(this.subarray(start, end));
+}
+
+/** A property that is set once is a constant to V8, whereas a variable would add 17 ns to a call. */
+const loaded: { slice?: Slice } = {};
+
+/**
+ * The method of `Buffer` takes a quarter of the time of `TextDecoder`, and needs no view of its own.
+ * A browser lacks it. The first call looks it up, since Deno takes 15 ms to load `Buffer`.
+ */
+function utf8Slice(buf: Uint8Array, start: number, end: number): string {
+  const slice = loaded.slice ??= globalThis.Buffer?.prototype.utf8Slice ?? sliceWithDecoder;
+  return slice.call(buf, start, end);
+}
 
 /** A short text of ASCII characters; `undefined` if there are others. */
 function shortText(buf: Uint8Array, start: number, end: number): string | undefined {
@@ -36,7 +47,7 @@ function shortText(buf: Uint8Array, start: number, end: number): string | undefi
 export function decodeUtf8(buf: Uint8Array, start: number, end: number): string | undefined {
   const short = end - start > SHORT_BYTES ? undefined : shortText(buf, start, end);
   if (short !== undefined) return short;
-  const text = utf8Slice.call(buf, start, end);
+  const text = utf8Slice(buf, start, end);
   if (!text.includes("\ufffd")) return text;
   // The character may stand there itself.
   try {
@@ -49,5 +60,5 @@ export function decodeUtf8(buf: Uint8Array, start: number, end: number): string 
 /** Decodes a part of a buffer; what is not UTF-8 becomes U+FFFD. */
 export function decodeUtf8Loosely(buf: Uint8Array, start: number, end: number): string {
   const short = end - start > SHORT_BYTES ? undefined : shortText(buf, start, end);
-  return short ?? utf8Slice.call(buf, start, end);
+  return short ?? utf8Slice(buf, start, end);
 }
