@@ -28,22 +28,33 @@ let isForbidden = false;
  * ```
  */
 export function compileFunction<T>(parameters: string[], body: string): (...args: unknown[]) => T {
-  // Loaded on first use, since that takes 10 ms. Node.js before 20.16 has no way to do so.
+  // Loaded on first use, since that takes 50 ms on Deno. Node.js before 20.16 has no way to do so.
   const vm = globalThis.process?.getBuiltinModule?.("node:vm");
-  if (vm === undefined) return new Function(...parameters, PRELUDE + body) as () => T;
+  if (vm === undefined) return compileLastingFunction(parameters, body);
   // `node:vm` ignores the prohibition.
   new Function();
   return vm.compileFunction(PRELUDE + body, parameters, { contextExtensions: [SCOPE] }) as () => T;
 }
 
 /**
- * Whether {@linkcode compileFunction} works now. Do not keep a `true`: workerd allows code generation
- * while a worker starts, and forbids it in requests.
+ * Like {@linkcode compileFunction}, but V8 may keep the code, and `node:vm` is not loaded. It is for
+ * what a program compiles once, such as its routes.
  */
-export function canGenerateCode(): boolean {
+export function compileLastingFunction<T>(
+  parameters: string[],
+  body: string,
+): (...args: unknown[]) => T {
+  return new Function(...parameters, PRELUDE + body) as () => T;
+}
+
+/**
+ * Whether `compile` works now. Do not keep a `true`: workerd allows code generation while a worker
+ * starts, and forbids it in requests.
+ */
+export function canGenerateCode(compile: typeof compileFunction = compileFunction): boolean {
   if (isForbidden) return false;
   try {
-    compileFunction([], "return true");
+    compile([], "return true");
   } catch {
     // An EvalError, or workerd's error that `node:vm` is not implemented.
     isForbidden = true;

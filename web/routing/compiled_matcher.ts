@@ -11,7 +11,7 @@
  * A path with a percent sign where it could matter goes to the tree walk, which decodes. So does one
  * that gets as far as a parameter that spans segments or has text after it, or a wildcard behind text.
  */
-import { canGenerateCode, compileFunction } from "../../_internal/generated_code.ts";
+import { canGenerateCode, compileLastingFunction } from "../../_internal/generated_code.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { oneOf } from "../../_internal/options.ts";
 import {
@@ -60,7 +60,7 @@ export class CompiledMatcher<T> implements Matcher<T> {
 
   /** Whether this process may generate code. */
   static isAllowed(): boolean {
-    return canGenerateCode();
+    return canGenerateCode(compileLastingFunction);
   }
 
   /** Compiles each tree; `fallback` is what walks them. */
@@ -111,7 +111,7 @@ function compileTree<T>(tree: TreeNode<T>, walk: Find<T>): Find<T> {
   if (countNodes(tree) > MAX_COMPILED_NODES) return walk;
   const generator = new CodeGenerator<T>();
   const source = generator.generate(tree);
-  return compileFunction<Find<T>>(["walk", "data"], source)(walk, generator.data);
+  return compileLastingFunction<Find<T>>(["walk", "data"], source)(walk, generator.data);
 }
 
 /** A position in the path: a variable and an offset, or a constant. */
