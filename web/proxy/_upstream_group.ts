@@ -1,8 +1,7 @@
 /** The upstreams of a route, as their names resolve from time to time. */
-import { isIP } from "node:net";
 
 import { messageOf } from "../../_internal/message_of.ts";
-import { hostnameOf } from "../../_internal/net/address.ts";
+import { hostnameOf, isIp } from "../../_internal/net/address.ts";
 import { deadline, type Timer } from "../../_internal/time.ts";
 import { resolveBySystem } from "../http_client/internal.ts";
 import { STRATEGIES } from "./_balancer.ts";
@@ -15,7 +14,7 @@ const MAX_ADDRESSES = 256;
 
 /** `localhost` is one server, whichever of its addresses that listens on. */
 function hasName({ origin }: Target): boolean {
-  return origin.hostname !== "localhost" && !isIP(hostnameOf(origin));
+  return origin.hostname !== "localhost" && !isIp(hostnameOf(origin));
 }
 
 export class UpstreamGroup {
