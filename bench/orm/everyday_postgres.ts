@@ -21,6 +21,11 @@ const posts = table("posts", {
   author: integer().notNull(),
   title: text().notNull(),
 });
+const titles = table("titles", {
+  id: integer().primaryKey(),
+  author: integer().notNull(),
+  title: text().notNull(),
+});
 const notes = table("notes", { id: integer().primaryKey(), post: integer(), body: text() });
 const mixedColumns = () => ({
   id: integer().notNull(),
@@ -34,6 +39,7 @@ const mixedColumns = () => ({
 });
 const sales = table("sales", mixedColumns());
 const sink = table("sink", mixedColumns());
+const stock = table("stock", { ...mixedColumns(), id: integer().primaryKey() });
 const schema = new orm.Schema({ users, posts, notes }, {
   posts: {
     user: one("users", { from: "author", to: "id", required: true }),
@@ -51,6 +57,8 @@ await db.script(`
   CREATE TABLE sales (id int, key uuid, label text, price numeric(10, 2), weight float8,
     paid boolean, at timestamptz(3), details jsonb);
   CREATE UNLOGGED TABLE sink (LIKE sales);
+  CREATE UNLOGGED TABLE stock (LIKE sales, PRIMARY KEY (id));
+  CREATE UNLOGGED TABLE titles (LIKE posts INCLUDING ALL);
   INSERT INTO users SELECT i, 'User ' || i FROM generate_series(1, 1000) i;
   INSERT INTO posts SELECT i, i, 'Post ' || i FROM generate_series(1, 1000) i;
   INSERT INTO notes SELECT i, (i + 2) / 3, 'Note ' || i FROM generate_series(1, 3000) i;
@@ -60,6 +68,7 @@ await db.script(`
 const sql = postgres(url);
 const SALES = await db.select().from(sales).limit(200).find();
 const PEER_SALES = SALES.map((row) => ({ ...row, details: sql.json(row.details as never) }));
+const POSTS = await db.select().from(posts).limit(500).find();
 
 const SMALL: Contests = {
   "A row": [
@@ -106,6 +115,32 @@ await printContests("postgres", {
     ]),
   ),
   "1,000 mixed rows": [() => db.select().from(sales).find(), () => sql`SELECT * FROM sales`],
+  "3,000 narrow rows": [() => db.select().from(notes).find(), () => sql`SELECT * FROM notes`],
+  "An upsert of 200 mixed rows": [
+    async () =>
+      void await db.insert(stock).values(SALES).onConflict({
+        columns: [stock.id],
+        set: { label: orm.excluded(stock.label), price: orm.excluded(stock.price) },
+      }).run(),
+    async () =>
+      void await sql`INSERT INTO stock ${sql(PEER_SALES)}
+        ON CONFLICT (id) DO UPDATE SET label = excluded.label, price = excluded.price`,
+  ],
+  "An upsert of 500 narrow rows": [
+    async () =>
+      void await db.insert(titles).values(POSTS)
+        .onConflict({ columns: [titles.id], set: { title: orm.excluded(titles.title) } }).run(),
+    async () =>
+      void await sql`INSERT INTO titles ${sql(POSTS)}
+        ON CONFLICT (id) DO UPDATE SET title = excluded.title`,
+  ],
+  "An upsert of 500 rows that sets a value": [
+    async () =>
+      void await db.insert(titles).values(POSTS)
+        .onConflict({ columns: [titles.id], set: { author: 7 } }).run(),
+    async () =>
+      void await sql`INSERT INTO titles ${sql(POSTS)} ON CONFLICT (id) DO UPDATE SET author = ${7}`,
+  ],
   "An insert of 200 mixed rows": [
     async () => void await db.insert(sink).values(SALES).run(),
     async () => void await sql`INSERT INTO sink ${sql(PEER_SALES)}`,
