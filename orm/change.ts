@@ -32,6 +32,7 @@ import {
 } from "./statements/mapper.ts";
 import { MISSING_IN_CHANGE } from "./base/missing_members.ts";
 import { type Outcome, requireRow } from "./statements/outcome.ts";
+import { compileByShape, SqlShape } from "./statements/statement_shapes.ts";
 import { withProperties } from "./statements/violated_rules.ts";
 import type { Column } from "./column.ts";
 import type { DriverValue } from "./dialect.ts";
@@ -647,8 +648,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     const selection = fields && layOut(fields);
     const state = isHooked ? { ...this.#state, set: values, where } : this.#state;
     if (operation === "update" && state.common?.needsClause) refuseUnguarded(executor, info);
-    const statement = this.#toSql(state, selection);
-    const template = new CheckedTemplate(executor, statement);
+    const template = this.#compile(executor, state, selection);
     const adapted = template.adapt(template.plain.bind(given));
     const query = adapted instanceof Promise ? await adapted : adapted;
     let result: DriverResult;
@@ -721,24 +721,51 @@ export abstract class RowChange<Row> extends Change<Row> {
     return conditions;
   }
 
-  #toSql(state: ChangeState, selection: Selection | undefined): Sql {
+  /** The terms of the SET, or `undefined` for a delete that removes rows. */
+  #terms(state: ChangeState): Sql | undefined {
     const info = this.#info;
     const { softDelete, version } = info.options;
-    const soft = softDelete !== undefined && !state.hard;
-    const conditions = this.#conditions(state);
-    const sources = state.sources.map((source) => sourceSql(source));
     const set: Record<string, unknown> = { ...state.set };
-    const removes = this.#operation === "delete" && !soft;
-    if (this.#operation === "delete" && soft) {
+    if (this.#operation === "delete") {
+      if (softDelete === undefined || state.hard) return undefined;
       set[softDelete.key] = computed(softDelete.definition, () => new Date(callerClock.now()));
     }
-    if (!removes) {
-      addOnUpdate(info, set);
-      if (version !== undefined) set[version.key] = nextVersion(info.alias, version);
-    }
+    addOnUpdate(info, set);
+    if (version !== undefined) set[version.key] = nextVersion(info.alias, version);
+    return assignments(info, set);
+  }
+
+  /** Compiles it. A change that reads no other table is compiled once for its shape. */
+  #compile(
+    executor: Executor,
+    state: ChangeState,
+    selection: Selection | undefined,
+  ): CheckedTemplate {
+    const conditions = this.#conditions(state);
+    const terms = this.#terms(state);
+    const write = () => this.#toSql(state, selection, conditions, terms);
+    if (state.sources.length > 0 || state.common) return new CheckedTemplate(executor, write());
+
+    const shape = new SqlShape(executor);
+    shape.tokens.push(this.#operation);
+    shape.add(terms);
+    shape.add(selection && listOf(selection));
+    for (const condition of conditions) shape.add(condition);
+    return compileByShape(this.#info, shape, write);
+  }
+
+  #toSql(
+    state: ChangeState,
+    selection: Selection | undefined,
+    conditions = this.#conditions(state),
+    terms = this.#terms(state),
+  ): Sql {
+    const info = this.#info;
+    const sources = state.sources.map((source) => sourceSql(source));
+    const removes = terms === undefined;
     const head = removes
       ? sql`DELETE FROM ${sourceSql(info)}`
-      : sql`UPDATE ${sourceSql(info)} SET ${assignments(info, set)}`;
+      : sql`UPDATE ${sourceSql(info)} SET ${terms}`;
     const given = conditions.some((condition) => condition !== undefined);
     let where = given ? sql` WHERE ${and(...conditions)}` : sql``;
     if (sources.length > 0) {

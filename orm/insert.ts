@@ -21,7 +21,7 @@ import { constantIn, INSERTED_QUERIES, withValuesOf } from "./values/units.ts";
 import { FRACTION_QUERIES, showsDigits } from "./values/integer_sums.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./expressions/condition_checks.ts";
 import { bounded, event, type Executor, GUARDS, type RowWrite } from "./execution/executor.ts";
-import { CheckedTemplate } from "./statements/foreign_values.ts";
+import { CheckedTemplate, comparedColumns } from "./statements/foreign_values.ts";
 import {
   fieldsOf,
   layOut,
@@ -43,6 +43,7 @@ import { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
+import { isArgument, needsStatement } from "./statements/statement_shapes.ts";
 import { doUpdate } from "./statements/upsert.ts";
 import { withProperties } from "./statements/violated_rules.ts";
 import { DatabaseError } from "./errors.ts";
@@ -55,6 +56,7 @@ import {
   expressionOf,
   identifier,
   join,
+  prepareChunks,
   Sql,
   sql,
   SqlSource,
@@ -483,7 +485,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    */
   compile(): CompiledQuery[] {
     return this.#batches(this.#rows()).flatMap((rows) =>
-      this.#compilePlain(rows) ?? this.#templates(rows).map(({ plain }) => plain.bind({}))
+      this.#compilePlain(rows, {}) ?? this.#templates(rows).map(({ plain }) => plain.bind({}))
     );
   }
 
@@ -547,6 +549,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    */
   #compilePlain(
     rows: readonly Readonly<Record<string, unknown>>[],
+    given: NamedValues,
   ): CompiledQuery[] | undefined {
     const info = this.#info;
     const { dialect } = this.#executor;
@@ -554,8 +557,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       return undefined;
     }
     checkReferringKeys(info, rows);
-    const tailText = this.#plainTail();
-    if (tailText === undefined) return undefined;
+    const tail = this.#plainTail();
+    if (tail === undefined) return undefined;
 
     const keys = givenKeys(info, rows);
     const defaultOf = this.#defaultOf();
@@ -566,7 +569,10 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     if (columns.length === 0 || columns.some(({ definition }) => definition.generated)) {
       return undefined;
     }
-    const most = Math.floor(dialect.maxParameters / columns.length);
+    const room = dialect.maxParameters - tail.chunks.filter(isArgument).length;
+    const most = Math.floor(room / columns.length);
+    if (most < 1) return undefined;
+
     // Definitions have many shapes, so the loop over the values does not read them.
     const encoders = columns.map((column) => encoderOf(dialect, column));
     const isInherited = keys.map((key) => key in Object.prototype);
@@ -597,7 +603,10 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
         }
       }
       parameters.length = at;
-      const text = insertText(dialect, info, columns, end - start, tailText, omitted);
+
+      const rest = prepareChunks(dialect, tail.chunks, at).bind(given);
+      for (const parameter of rest.parameters) parameters.push(parameter);
+      const text = insertText(dialect, info, columns, end - start, rest.text, omitted);
       result.push({ text, parameters });
     }
     return result;
@@ -713,26 +722,24 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return join(parts, "");
   }
 
-  /** The text after the values, or `undefined` if it has parameters or needs checks. */
-  #plainTail(): string | undefined {
+  /** The part after the values, or `undefined` if it needs checks of the whole statement. */
+  #plainTail(): Sql | undefined {
     const { conflict, fields } = this.#state;
     const { dialect } = this.#executor;
     const selection = conflict === undefined && fields !== undefined ? layOut(fields) : undefined;
     const known = selection && RETURNING_TEXTS.get(selection);
-    if (known?.dialect === dialect) return known.text;
+    if (known?.dialect === dialect) return known.tail;
 
     const tail = this.#tail();
-    const isPlain = !tail.chunks.some((one) =>
-      typeof one === "object" && (NOT_PLAIN.has(one.type) || "stored" in one)
-    );
-    if (!isPlain) return undefined;
+    const { chunks } = tail;
+    const needsChecks = chunks.some((chunk) => needsStatement(dialect, chunk));
+    if (needsChecks || comparedColumns(dialect, chunks) !== undefined) return undefined;
 
-    refuseOtherHandles(this.#executor, tail.chunks);
-    const { text } = tail.prepare(dialect);
-    // A select among the fields has to be checked for each handle.
-    const hasSelect = tail.chunks.some((chunk) => typeof chunk === "object" && "rights" in chunk);
-    if (selection !== undefined && !hasSelect) RETURNING_TEXTS.set(selection, { dialect, text });
-    return text;
+    refuseOtherHandles(this.#executor, chunks);
+    if (selection?.expressions.every((field) => field instanceof Column)) {
+      RETURNING_TEXTS.set(selection, { dialect, tail: new Sql([tail.prepare(dialect).text]) });
+    }
+    return tail;
   }
 
   /** Runs it. */
@@ -892,7 +899,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     // There are several only on PostgreSQL, where binding never waits.
     for (const batch of this.#batches(rows)) {
       const write = writes && this.#asUpdate(batch, given, selection);
-      const bound = insert.#compilePlain(batch) ?? bindTemplates(insert.#templates(batch), given);
+      const bound = insert.#compilePlain(batch, given) ??
+        bindTemplates(insert.#templates(batch), given);
       for (const statement of bound instanceof Promise ? await bound : bound) {
         statements.push(statement);
         writes?.set(statement, write!);
@@ -963,9 +971,6 @@ function encoderOf(
   };
 }
 
-/** Parts of a statement's end that bring parameters, whose numbers the rows would shift. */
-const NOT_PLAIN: ReadonlySet<string> = new Set(["parameter", "list", "placeholder"]);
-
 /** The properties that the rows have together with the columns that fill themselves. */
 function keysOf(
   info: TableInfo,
@@ -1008,7 +1013,7 @@ function hasMakers(info: TableInfo): boolean {
   return has;
 }
 
-const RETURNING_TEXTS = new WeakMap<Selection, { dialect: Dialect; text: string }>();
+const RETURNING_TEXTS = new WeakMap<Selection, { dialect: Dialect; tail: Sql }>();
 
 /** The texts of inserts by their dialect, columns, rows and end. */
 const INSERT_TEXTS = new WeakMap<TableInfo, Map<string, string>>();

@@ -211,67 +211,7 @@ export class Sql<T = unknown> {
 
   /** Compiles everything but the values of named placeholders. */
   prepare(dialect: Dialect): CompiledTemplate {
-    let text = "";
-    const parameters: (Parameter | ParameterList | NamedPlaceholder)[] = [];
-    let shared: Map<SqlChunk, string> | undefined;
-    const { chunks } = this;
-    for (let index = 0; index < chunks.length; index++) {
-      const chunk = chunks[index]!;
-      if (typeof chunk === "string") {
-        text += chunk;
-        continue;
-      }
-      switch (chunk.type) {
-        case "dialect":
-          text += chunk.render(dialect, chunks, index);
-          break;
-        case "identifier":
-          for (let at = 0; at < chunk.names.length; at++) {
-            text += at === 0
-              ? dialect.identifier(chunk.names[at]!)
-              : `.${dialect.identifier(chunk.names[at]!)}`;
-          }
-          break;
-        case "list": {
-          const number = parameters.push(chunk);
-          const kind = chunk.kind ?? inferKind(chunk.values[0]);
-          text += dialect.membership(
-            kind,
-            chunk.negated,
-            dialect.placeholder(number, undefined, 0),
-          );
-          break;
-        }
-        default: {
-          const known = shared?.get(chunk);
-          if (known !== undefined) {
-            text += known;
-            break;
-          }
-          const number = parameters.push(chunk);
-          const loose = chunk.kind === undefined && chunk.type === "parameter" &&
-              chunk.value !== null && chunk.value !== undefined
-            ? inferKind(chunk.value)
-            : undefined;
-          const written = dialect.placeholder(
-            number,
-            loose,
-            chunk.type === "parameter" ? chunk.value : undefined,
-          );
-          text += written;
-          if (chunk.type === "parameter" && chunk.shared && written !== "?") {
-            (shared ??= new Map()).set(chunk, written);
-          }
-        }
-      }
-    }
-    if (parameters.length > dialect.maxParameters) {
-      throw new DatabaseError(
-        "bad_query",
-        `A statement may have ${dialect.maxParameters} parameters: this one has ${parameters.length}`,
-      );
-    }
-    return { text, bind: (values) => ({ text, parameters: bindAll(dialect, parameters, values) }) };
+    return prepareChunks(dialect, this.chunks);
   }
 
   /** Returns a copy whose column names have no table name, as constraints need them. */
@@ -304,6 +244,74 @@ export class Sql<T = unknown> {
   reads<U = T>(kind: ValueKind): Sql<U> {
     return new Sql<U>(this.chunks, kind);
   }
+}
+
+/** Compiles a statement, or the rest of one that already has `numbered` parameters. */
+export function prepareChunks(
+  dialect: Dialect,
+  chunks: readonly SqlChunk[],
+  numbered = 0,
+): CompiledTemplate {
+  let text = "";
+  const parameters: (Parameter | ParameterList | NamedPlaceholder)[] = [];
+  let shared: Map<SqlChunk, string> | undefined;
+  for (let index = 0; index < chunks.length; index++) {
+    const chunk = chunks[index]!;
+    if (typeof chunk === "string") {
+      text += chunk;
+      continue;
+    }
+    switch (chunk.type) {
+      case "dialect":
+        text += chunk.render(dialect, chunks, index);
+        break;
+      case "identifier":
+        for (let at = 0; at < chunk.names.length; at++) {
+          text += at === 0
+            ? dialect.identifier(chunk.names[at]!)
+            : `.${dialect.identifier(chunk.names[at]!)}`;
+        }
+        break;
+      case "list": {
+        const number = numbered + parameters.push(chunk);
+        const kind = chunk.kind ?? inferKind(chunk.values[0]);
+        text += dialect.membership(
+          kind,
+          chunk.negated,
+          dialect.placeholder(number, undefined, 0),
+        );
+        break;
+      }
+      default: {
+        const known = shared?.get(chunk);
+        if (known !== undefined) {
+          text += known;
+          break;
+        }
+        const number = numbered + parameters.push(chunk);
+        const loose = chunk.kind === undefined && chunk.type === "parameter" &&
+            chunk.value !== null && chunk.value !== undefined
+          ? inferKind(chunk.value)
+          : undefined;
+        const written = dialect.placeholder(
+          number,
+          loose,
+          chunk.type === "parameter" ? chunk.value : undefined,
+        );
+        text += written;
+        if (chunk.type === "parameter" && chunk.shared && written !== "?") {
+          (shared ??= new Map()).set(chunk, written);
+        }
+      }
+    }
+  }
+  if (parameters.length > dialect.maxParameters) {
+    throw new DatabaseError(
+      "bad_query",
+      `A statement may have ${dialect.maxParameters} parameters: this one has ${parameters.length}`,
+    );
+  }
+  return { text, bind: (values) => ({ text, parameters: bindAll(dialect, parameters, values) }) };
 }
 
 /** The parts without the edits that templates have for a query. */

@@ -23,7 +23,8 @@ import {
   type Route,
   type Step,
 } from "./_plan.ts";
-import { compile, isArgument, RelationStatement, type Template } from "./_relation_statement.ts";
+import { compile, RelationStatement, type Template } from "./_relation_statement.ts";
+import { isArgument } from "../statements/statement_shapes.ts";
 import { type Level, type Shape, UNPLANNED } from "./_shape.ts";
 
 /** Every row has all cells of its statement, so this bounds the NULLs that a narrow row carries. */

@@ -10,6 +10,7 @@ import { identityOfPart, type Row } from "../statements/relation_keys.ts";
 import { MAX_KEYS, totalOf, type Values } from "../statements/relation_link.ts";
 import { isOutOfRange, isPadded, mayCollide } from "../statements/relation_pairing.ts";
 import { attachCounts, attachRows, requireRelated } from "../statements/relation_rows.ts";
+import type { Argument } from "../statements/statement_shapes.ts";
 import { MAX_SECTION_PARENTS, type Sections, sectionsOf } from "./_combined_statement.ts";
 import { type Fallback, reachesStatementTimeout } from "./_fallback.ts";
 import {
@@ -22,7 +23,7 @@ import {
   type Statement,
   type Step,
 } from "./_plan.ts";
-import type { Argument, Level, Shape } from "./_shape.ts";
+import type { Level, Shape } from "./_shape.ts";
 
 const NO_KEYS: readonly Argument[] = [];
 

@@ -2,8 +2,8 @@
 import type { Dialect } from "../dialect.ts";
 import { Sql } from "../sql.ts";
 import { comparedColumns } from "../statements/foreign_values.ts";
+import { type Argument, isArgument } from "../statements/statement_shapes.ts";
 import { PARENT_KEYS, type Statement } from "./_plan.ts";
-import type { Argument } from "./_shape.ts";
 
 type Chunk = Sql["chunks"][number];
 
@@ -12,10 +12,6 @@ export interface Template {
   readonly pieces: readonly (Chunk | number)[];
   readonly wide: boolean;
   readonly layout: Statement["layout"];
-}
-
-export function isArgument(chunk: Chunk): chunk is Argument {
-  return typeof chunk !== "string" && chunk.type !== "identifier" && chunk.type !== "dialect";
 }
 
 /** Writes a template with a call's arguments, and a relation's with its condition on the keys. */

@@ -1,23 +1,13 @@
 /** Separates the options of a call into the form of its statements and the caller's values. */
 import { checkOptions } from "../../_internal/options.ts";
 import { Column } from "../column.ts";
-import type { Dialect } from "../dialect.ts";
 import type { Executor } from "../execution/executor.ts";
-import { refuseOtherHandles } from "../execution/rights.ts";
 import { toOrder } from "../expressions/order.ts";
-import {
-  inferKind,
-  type NamedPlaceholder,
-  type Parameter,
-  type ParameterList,
-  Sql,
-} from "../sql.ts";
+import { Sql } from "../sql.ts";
 import { writtenLimit } from "../statements/limit.ts";
 import type { Range } from "../statements/relation_link.ts";
 import { type AnyOptions, checkDepth, FIND_RULES } from "../statements/relation_options.ts";
-
-/** A part of a statement that is sent beside its text. */
-export type Argument = Parameter | ParameterList | NamedPlaceholder;
+import { SqlShape } from "../statements/statement_shapes.ts";
 
 /** The options for the rows of one table, or for a count of them. */
 export interface Level {
@@ -39,8 +29,6 @@ export interface Level {
 /** Thrown for a call that has to be read without a plan. */
 export const UNPLANNED: unique symbol = Symbol("unplanned");
 
-/** Each argument is compared with those before it, and longer calls gain little from a plan. */
-const MAX_ARGUMENTS = 200;
 const NO_OPTIONS: AnyOptions = {};
 /** Ends a list of tokens. */
 const END = null;
@@ -49,19 +37,15 @@ const END = null;
  * A call, taken apart. Calls with equal tokens have the same statements and the same form of rows,
  * and their arguments stand in the same places.
  */
-export class Shape {
-  readonly tokens: unknown[];
-  readonly arguments: Argument[] = [];
+export class Shape extends SqlShape {
   readonly root: Level;
-  readonly #session: Executor;
-  readonly #dialect: Dialect;
 
   /** Throws if the options are wrong, or cannot be planned. The outermost ones have been checked. */
   constructor(session: Executor, name: string, options: AnyOptions) {
-    this.#session = session;
-    this.#dialect = session.dialect;
-    this.tokens = [session.dialect, name];
+    super(session);
+    this.tokens.push(name);
     this.root = this.#level("", options, undefined, 1);
+    if (!this.isComplete) throw UNPLANNED;
   }
 
   #level(relation: string, options: AnyOptions, above: Level | undefined, depth: number): Level {
@@ -124,7 +108,7 @@ export class Shape {
 
   #computed({ options, range }: Level): void {
     // SQLite is first asked whether a field is an aggregate, and a subquery may convert its fields.
-    if (this.#dialect.name === "sqlite" || range !== undefined) throw UNPLANNED;
+    if (this.executor.dialect.name === "sqlite" || range !== undefined) throw UNPLANNED;
 
     for (const [name, field] of Object.entries(options.computed!)) {
       if (!(field instanceof Sql)) throw UNPLANNED;
@@ -150,61 +134,13 @@ export class Shape {
   }
 
   #count(rows: number | Sql | undefined): Sql<number> | undefined {
-    if (rows !== undefined && !(rows instanceof Sql)) {
-      if (!isCount(rows)) throw UNPLANNED;
-      rows = new Sql([{ type: "parameter", value: rows, kind: "integer" }], "integer");
-    } else if (rows?.chunks.length === 1) {
-      // A placeholder gets its kind here, as a select would copy it for that.
-      const [open] = rows.chunks;
-      if (typeof open === "object" && open.type === "placeholder") {
-        rows = new Sql([{ ...open, kind: open.kind ?? "integer" }], "integer");
-      }
-    }
-    this.#piece(rows);
-    return rows as Sql<number> | undefined;
+    if (rows !== undefined && !(rows instanceof Sql) && !isCount(rows)) throw UNPLANNED;
+    return this.addCount(rows);
   }
 
   #piece(piece: Sql | undefined): void {
-    const { tokens } = this;
-    if (piece === undefined) {
-      tokens.push(undefined);
-      return;
-    }
-    if (!(piece instanceof Sql)) throw UNPLANNED;
-
-    refuseOtherHandles(this.#session, piece.chunks);
-    tokens.push(piece.chunks.length);
-    for (const chunk of piece.chunks) {
-      if (typeof chunk === "string") tokens.push(chunk);
-      else if (chunk.type === "identifier") {
-        this.#names(chunk.names);
-        tokens.push(chunk.stored);
-      } else if (chunk.type === "dialect") {
-        // SQLite edits a template, and warns of it, by the text around it.
-        if (chunk.inDefinition !== undefined && this.#dialect.onDifference) throw UNPLANNED;
-        tokens.push(END, chunk.render(this.#dialect));
-      } else this.#argument(chunk);
-    }
-  }
-
-  #argument(argument: Argument): void {
-    const { tokens } = this;
-    // An expression that is used twice has its arguments once.
-    let index = this.arguments.indexOf(argument);
-    if (index < 0) index = this.arguments.push(argument) - 1;
-    if (index >= MAX_ARGUMENTS) throw UNPLANNED;
-
-    tokens.push(argument.type === "list", index);
-    if (argument.type === "list") {
-      tokens.push(argument.kind ?? inferKind(argument.values[0]), argument.negated);
-      return;
-    }
-    if (argument.type === "parameter" && argument.shared) throw UNPLANNED;
-
-    // A value whose kind nothing else tells may be written with a cast.
-    const content = argument.type === "parameter" ? argument.value : undefined;
-    const isLoose = argument.kind === undefined && content !== undefined && content !== null;
-    tokens.push(isLoose ? this.#dialect.placeholder(1, inferKind(content), content) : undefined);
+    if (piece !== undefined && !(piece instanceof Sql)) throw UNPLANNED;
+    this.add(piece);
   }
 }
 

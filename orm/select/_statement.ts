@@ -1,12 +1,14 @@
 /** Writes the SQL of a select, with its subqueries and set operations. */
 import { temporalKindOf } from "../values/temporal.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { DETACHED } from "../execution/executor.ts";
+import { DETACHED, type Executor } from "../execution/executor.ts";
 import { marked } from "../execution/rights.ts";
 import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "../values/integer_sums.ts";
-import { limitClause } from "../statements/limit.ts";
+import { CheckedTemplate } from "../statements/foreign_values.ts";
+import { limitClause, writtenLimit } from "../statements/limit.ts";
 import { layOut, layOutJoin, layOutTable, listOf, type Selection } from "../statements/mapper.ts";
 import { noteSubquery } from "../statements/select_hooks.ts";
+import { compileByShape, SqlShape } from "../statements/statement_shapes.ts";
 import { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { and, comparable, Order, orderList, over, rowNumber } from "../expressions.ts";
@@ -404,6 +406,51 @@ export function statementOf(
   return sql`${result}${
     dialectText((dialect) => dialect.hasRowLocks ? lock.prepare(dialect).text : "")
   }`;
+}
+
+/** Compiles a select. One that only joins, filters and sorts tables is compiled once for its shape. */
+export function compileSelect(
+  executor: Executor,
+  state: SelectState,
+  selection: Selection,
+): CheckedTemplate {
+  const { source, deleted } = state;
+  if (source === undefined || !isPlainSelect(state)) {
+    return new CheckedTemplate(executor, statementOf(state, false, selection));
+  }
+
+  const shape = new SqlShape(executor);
+  const { tokens } = shape;
+  const fields = state.fields === undefined ? [] : selection.expressions;
+  tokens.push(deleted, fields.length, state.joins.length, state.orderBy.length);
+  for (const field of fields) {
+    if (field instanceof Column) tokens.push(field);
+    else shape.add(field);
+  }
+  for (const joined of state.joins) {
+    tokens.push(joined.kind, joined.source, joined.lateral);
+    shape.add(joined.on);
+  }
+  for (const term of state.orderBy) {
+    if (term instanceof Order) tokens.push(term.expression, term.direction, term.nulls);
+    else tokens.push(term, undefined, undefined);
+  }
+  shape.add(state.where);
+  const limit = shape.addCount(writtenLimit(state.limit));
+  const offset = shape.addCount(state.offset);
+
+  const write = () => statementOf({ ...state, limit, offset }, false, selection);
+  return compileByShape(source, shape, write);
+}
+
+/** Whether a select has no clauses but those that {@linkcode compileSelect} makes tokens of. */
+function isPlainSelect(state: SelectState): boolean {
+  const { source, joins, orderBy, groupBy, distinctOn, compounds } = state;
+  return groupBy.length + distinctOn.length + compounds.length + state.with.length === 0 &&
+    (state.having ?? state.lock ?? source!.source) === undefined &&
+    !state.distinct && typeof state.deleted === "boolean" &&
+    joins.every((joined) => joined.source.source === undefined) &&
+    orderBy.every((term) => (term instanceof Order ? term.expression : term) instanceof Column);
 }
 
 /** The `WITH` clause that defines named queries. */

@@ -16,7 +16,7 @@ import { type Page, type PageOptions, Paging } from "../paging/page.ts";
 import { type CompiledQuery, identifier, join, ONLY_FIELD, Sql, sql, SqlSource } from "../sql.ts";
 import { infoOf, type NameOf, TABLE, type TableBase } from "../table.ts";
 import { EMPTY, type Joined, type SelectState, type SetOperand } from "./_state.ts";
-import { selectionOf, statementOf, subqueryOf } from "./_statement.ts";
+import { compileSelect, selectionOf, statementOf, subqueryOf } from "./_statement.ts";
 import { type Compiled, PreparedQuery, read, type StreamOptions } from "./prepared_query.ts";
 import type { Nullable, ResultOf, RowOfSource, Scope, Subquery } from "./row_types.ts";
 
@@ -672,7 +672,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     const { dialect } = this.#executor;
     const selection = selectionOf(this.#state);
     return this.#compiled = {
-      template: new CheckedTemplate(this.#executor, statementOf(this.#state, false, selection)),
+      template: compileSelect(this.#executor, this.#state, selection),
       selection,
       shape: this.#state,
       replica: !this.#state.primary,

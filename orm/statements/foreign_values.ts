@@ -31,22 +31,32 @@ export function comparedColumns(
   return columns;
 }
 
+/** A statement whose text is known. It is written only if stored values have to be converted. */
+interface CompiledBefore {
+  readonly plain: CompiledTemplate;
+  readonly columns: StoredColumn[] | undefined;
+  readonly write: () => Sql;
+}
+
 /** A compiled statement that adapts to the values in the columns that it reads. */
 export class CheckedTemplate {
   /** The statement for columns whose values are all in their own form. */
   readonly plain: CompiledTemplate;
   readonly #executor: Executor;
-  readonly #chunks: readonly SqlChunk[];
+  readonly #statement: Sql | CompiledBefore;
   readonly #columns: StoredColumn[] | undefined;
 
-  constructor(executor: Executor, statement: Sql) {
-    const { dialect } = executor;
-    const { chunks } = statement;
-    refuseOtherHandles(executor, chunks);
-    this.plain = statement.prepare(dialect);
+  constructor(executor: Executor, statement: Sql | CompiledBefore) {
     this.#executor = executor;
-    this.#chunks = chunks;
-    this.#columns = comparedColumns(dialect, chunks);
+    this.#statement = statement;
+    if (statement instanceof Sql) {
+      refuseOtherHandles(executor, statement.chunks);
+      this.plain = statement.prepare(executor.dialect);
+      this.#columns = comparedColumns(executor.dialect, statement.chunks);
+    } else {
+      this.plain = statement.plain;
+      this.#columns = statement.columns;
+    }
   }
 
   /**
@@ -64,7 +74,8 @@ export class CheckedTemplate {
   #normalizing(query: CompiledQuery, foreign: readonly StoredColumn[]): CompiledQuery {
     if (foreign.length === 0) return query;
     const { dialect } = this.#executor;
-    const { text } = new Sql(this.#chunks.flatMap((chunk) => {
+    const { chunks } = this.#statement instanceof Sql ? this.#statement : this.#statement.write();
+    const { text } = new Sql(chunks.flatMap((chunk) => {
       const stored = storedOf(chunk);
       if (stored === undefined || !foreign.includes(stored)) return [chunk];
       const [before, after] = dialect.foreignKey!(stored.kind, stored.scale)!;
