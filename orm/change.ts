@@ -32,7 +32,7 @@ import {
 } from "./statements/mapper.ts";
 import { MISSING_IN_CHANGE } from "./base/missing_members.ts";
 import { type Outcome, requireRow } from "./statements/outcome.ts";
-import { compileByShape, SqlShape } from "./statements/statement_shapes.ts";
+import { startShape } from "./statements/statement_shapes.ts";
 import { withProperties } from "./statements/violated_rules.ts";
 import type { Column } from "./column.ts";
 import type { DriverValue } from "./dialect.ts";
@@ -735,7 +735,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     return assignments(info, set);
   }
 
-  /** Compiles it. A change that reads no other table is compiled once for its shape. */
+  /** Compiles it. A change that reads no other table may be kept by its shape. */
   #compile(
     executor: Executor,
     state: ChangeState,
@@ -744,14 +744,14 @@ export abstract class RowChange<Row> extends Change<Row> {
     const conditions = this.#conditions(state);
     const terms = this.#terms(state);
     const write = () => this.#toSql(state, selection, conditions, terms);
-    if (state.sources.length > 0 || state.common) return new CheckedTemplate(executor, write());
+    const shape = state.sources.length > 0 || state.common ? undefined : startShape(executor);
+    if (shape === undefined) return new CheckedTemplate(executor, write());
 
-    const shape = new SqlShape(executor);
     shape.tokens.push(this.#operation);
     shape.add(terms);
     shape.add(selection && listOf(selection));
     for (const condition of conditions) shape.add(condition);
-    return compileByShape(this.#info, shape, write);
+    return shape.compile(this.#info, write);
   }
 
   #toSql(

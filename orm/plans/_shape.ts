@@ -3,7 +3,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { Column } from "../column.ts";
 import type { Executor } from "../execution/executor.ts";
 import { toOrder } from "../expressions/order.ts";
-import { Sql } from "../sql.ts";
+import { Sql, value } from "../sql.ts";
 import { writtenLimit } from "../statements/limit.ts";
 import type { Range } from "../statements/relation_link.ts";
 import { type AnyOptions, checkDepth, FIND_RULES } from "../statements/relation_options.ts";
@@ -135,7 +135,9 @@ export class Shape extends SqlShape {
 
   #count(rows: number | Sql | undefined): Sql<number> | undefined {
     if (rows !== undefined && !(rows instanceof Sql) && !isCount(rows)) throw UNPLANNED;
-    return this.addCount(rows);
+
+    // A placeholder gets its kind here, as a select would copy it for that.
+    return this.addCount(rows instanceof Sql ? value(rows, "integer") : rows);
   }
 
   #piece(piece: Sql | undefined): void {

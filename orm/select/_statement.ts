@@ -8,7 +8,7 @@ import { CheckedTemplate } from "../statements/foreign_values.ts";
 import { limitClause, writtenLimit } from "../statements/limit.ts";
 import { layOut, layOutJoin, layOutTable, listOf, type Selection } from "../statements/mapper.ts";
 import { noteSubquery } from "../statements/select_hooks.ts";
-import { compileByShape, SqlShape } from "../statements/statement_shapes.ts";
+import { startShape } from "../statements/statement_shapes.ts";
 import { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { and, comparable, Order, orderList, over, rowNumber } from "../expressions.ts";
@@ -408,18 +408,18 @@ export function statementOf(
   }`;
 }
 
-/** Compiles a select. One that only joins, filters and sorts tables is compiled once for its shape. */
+/** Compiles a select. One that only joins, filters and sorts tables may be kept by its shape. */
 export function compileSelect(
   executor: Executor,
   state: SelectState,
   selection: Selection,
 ): CheckedTemplate {
   const { source, deleted } = state;
-  if (source === undefined || !isPlainSelect(state)) {
+  const shape = startShape(executor);
+  if (shape === undefined || source === undefined || !isPlainSelect(state)) {
     return new CheckedTemplate(executor, statementOf(state, false, selection));
   }
 
-  const shape = new SqlShape(executor);
   const { tokens } = shape;
   const fields = state.fields === undefined ? [] : selection.expressions;
   tokens.push(deleted, fields.length, state.joins.length, state.orderBy.length);
@@ -440,7 +440,7 @@ export function compileSelect(
   const offset = shape.addCount(state.offset);
 
   const write = () => statementOf({ ...state, limit, offset }, false, selection);
-  return compileByShape(source, shape, write);
+  return shape.compile(source, write);
 }
 
 /** Whether a select has no clauses but those that {@linkcode compileSelect} makes tokens of. */

@@ -4,6 +4,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { abortError, Lane } from "../execution/lane.ts";
 import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
 import { statementsIn } from "../sql_text/statements.ts";
+import { keepStatements } from "../statements/statement_shapes.ts";
 import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./node_sqlite.ts";
 import { createPrivately, watchFile } from "../base/sqlite_files.ts";
@@ -112,6 +113,7 @@ export class SqliteDriver implements Driver {
     const { readOnly = false, create = !readOnly, busyTimeoutMs = 5_000, foreignKeys = true } =
       options;
     this.#lane = new Lane(options.waitTimeoutMs);
+    keepStatements(this.dialect);
     if (!create && path !== ":memory:") refuseMissing(path);
     const { DatabaseSync } = nodeSqlite();
     if (create && !readOnly) createPrivately(path);

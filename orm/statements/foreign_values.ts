@@ -42,9 +42,10 @@ interface CompiledBefore {
 export class CheckedTemplate {
   /** The statement for columns whose values are all in their own form. */
   readonly plain: CompiledTemplate;
+  /** The columns in which another program's format would change the result. */
+  readonly columns: StoredColumn[] | undefined;
   readonly #executor: Executor;
   readonly #statement: Sql | CompiledBefore;
-  readonly #columns: StoredColumn[] | undefined;
 
   constructor(executor: Executor, statement: Sql | CompiledBefore) {
     this.#executor = executor;
@@ -52,10 +53,10 @@ export class CheckedTemplate {
     if (statement instanceof Sql) {
       refuseOtherHandles(executor, statement.chunks);
       this.plain = statement.prepare(executor.dialect);
-      this.#columns = comparedColumns(executor.dialect, statement.chunks);
+      this.columns = comparedColumns(executor.dialect, statement.chunks);
     } else {
       this.plain = statement.plain;
-      this.#columns = statement.columns;
+      this.columns = statement.columns;
     }
   }
 
@@ -64,7 +65,7 @@ export class CheckedTemplate {
    * database has to be asked; the arguments are bound before that, so that they cannot change.
    */
   adapt(query: CompiledQuery): CompiledQuery | Promise<CompiledQuery> {
-    const found = this.#columns && this.#executor.findForeign?.(this.#columns);
+    const found = this.columns && this.#executor.findForeign?.(this.columns);
     if (found === undefined) return query;
     return found instanceof Promise
       ? found.then((late) => this.#normalizing(query, late))

@@ -9,12 +9,13 @@ import {
   type NamedPlaceholder,
   type Parameter,
   type ParameterList,
-  Sql,
+  type Sql,
   type SqlChunk,
   type StoredColumn,
+  value,
 } from "../sql.ts";
 import type { TableInfo } from "../table.ts";
-import { CheckedTemplate, comparedColumns } from "./foreign_values.ts";
+import { CheckedTemplate } from "./foreign_values.ts";
 
 /** A part of a statement that is sent beside its text. */
 export type Argument = Parameter | ParameterList | NamedPlaceholder;
@@ -69,15 +70,7 @@ export class SqlShape {
 
   /** Adds a limit or an offset. Returns the piece that the statement has to be written with. */
   addCount(rows: number | Sql | undefined): Sql<number> | undefined {
-    if (typeof rows === "number") {
-      rows = new Sql([{ type: "parameter", value: rows, kind: "integer" }], "integer");
-    } else if (rows?.chunks.length === 1) {
-      // A placeholder gets its kind here, as a select would copy it for that.
-      const [open] = rows.chunks;
-      if (typeof open === "object" && open.type === "placeholder") {
-        rows = new Sql([{ ...open, kind: open.kind ?? "integer" }], "integer");
-      }
-    }
+    if (typeof rows === "number") rows = value(rows, "integer");
     this.add(rows);
     return rows as Sql<number> | undefined;
   }
@@ -112,59 +105,61 @@ interface KeptStatement {
   readonly columns: StoredColumn[] | undefined;
 }
 
-/** Shapes may come from a program's input, so the cache starts anew at this size. */
-export const MAX_KEPT_STATEMENTS = 1_000;
+/** Shapes may come from a program's input, so a table keeps only its newest, and no long ones. */
+const MAX_KEPT_STATEMENTS = 64;
 const MAX_KEPT_CHARACTERS = 4_096;
-/** A table's statements are searched one by one, the newest first. */
-const MAX_STATEMENTS_OF_TABLE = 64;
 
-let keptStatements = new WeakMap<TableInfo, KeptStatement[]>();
-let keptCount = 0;
+const KEPT_STATEMENTS = /* @__PURE__ */ new WeakMap<TableInfo, KeptStatement[]>();
 
-function findStatement(table: TableInfo, tokens: readonly unknown[]): KeptStatement | undefined {
-  for (const kept of keptStatements.get(table) ?? []) {
-    if (kept.tokens.length !== tokens.length) continue;
-    let at = tokens.length - 1;
-    while (at >= 0 && kept.tokens[at] === tokens[at]) at--;
-    if (at < 0) return kept;
-  }
+function haveSameTokens(first: readonly unknown[], second: readonly unknown[]): boolean {
+  // Statements of one table differ mostly in their conditions, which come last.
+  let at = first.length - 1;
+  while (at >= 0 && first[at] === second[at]) at--;
+  return at < 0 && first.length === second.length;
 }
 
-function keepStatement(table: TableInfo, shape: SqlShape, { chunks }: Sql, text: string): void {
-  const slots = chunks.filter(isArgument).map((argument) => shape.arguments.indexOf(argument));
-  if (slots.includes(-1) || text.length > MAX_KEPT_CHARACTERS) return;
+/** The shape of a whole statement. */
+class StatementShape extends SqlShape {
+  /** Compiles the statement that `write` returns, unless one of this table and shape has been. */
+  compile(table: TableInfo, write: () => Sql): CheckedTemplate {
+    const { executor, tokens, arguments: given } = this;
+    if (!this.isComplete) return new CheckedTemplate(executor, write());
 
-  if (++keptCount > MAX_KEPT_STATEMENTS) {
-    keptStatements = new WeakMap();
-    keptCount = 1;
-  }
-  const columns = comparedColumns(shape.executor.dialect, chunks);
-  const all = getOrInsert(keptStatements, table, () => []);
-  if (all.unshift({ tokens: shape.tokens, text, slots, columns }) > MAX_STATEMENTS_OF_TABLE) {
-    all.pop();
-  }
-}
+    const all = getOrInsert(KEPT_STATEMENTS, table, () => []);
+    const kept = all.find((other) => haveSameTokens(tokens, other.tokens));
+    if (kept !== undefined) {
+      const { text, slots, columns } = kept;
+      const bind = (values: Readonly<Record<string, unknown>>) => ({
+        text,
+        parameters: bindAll(executor.dialect, slots.map((slot) => given[slot]!), values),
+      });
+      return new CheckedTemplate(executor, { plain: { text, bind }, columns, write });
+    }
 
-/** Compiles the statement that `write` returns, unless one of this table and shape has been. */
-export function compileByShape(
-  table: TableInfo,
-  shape: SqlShape,
-  write: () => Sql,
-): CheckedTemplate {
-  const { executor, isComplete } = shape;
-  const kept = isComplete ? findStatement(table, shape.tokens) : undefined;
-  if (kept === undefined) {
     const statement = write();
     const template = new CheckedTemplate(executor, statement);
-    if (isComplete) keepStatement(table, shape, statement, template.plain.text);
+    const { plain: { text }, columns } = template;
+    const slots = statement.chunks.filter(isArgument).map((argument) => given.indexOf(argument));
+    // An argument that the shape lacks would be missing in the next call.
+    if (!slots.includes(-1) && text.length <= MAX_KEPT_CHARACTERS) {
+      if (all.unshift({ tokens, text, slots, columns }) > MAX_KEPT_STATEMENTS) all.pop();
+    }
     return template;
   }
+}
 
-  const { text, slots, columns } = kept;
-  const given = slots.map((slot) => shape.arguments[slot]!);
-  const bind = (values: Readonly<Record<string, unknown>>) => ({
-    text,
-    parameters: bindAll(executor.dialect, given, values),
-  });
-  return new CheckedTemplate(executor, { plain: { text, bind }, columns, write });
+const SHAPE_CLASSES = /* @__PURE__ */ new WeakMap<Dialect, typeof StatementShape>();
+
+/**
+ * Has the statements of a dialect kept. That saves a fifth of a short query on SQLite. Beside a round
+ * trip it is too little to measure, so a bundle for PostgreSQL does without the code.
+ */
+export function keepStatements(dialect: Dialect): void {
+  SHAPE_CLASSES.set(dialect, StatementShape);
+}
+
+/** Returns an empty shape, or `undefined` where no statements are kept. */
+export function startShape(executor: Executor): StatementShape | undefined {
+  const Shape = SHAPE_CLASSES.get(executor.dialect);
+  return Shape && new Shape(executor);
 }

@@ -3,7 +3,6 @@ import { randomIntegers } from "../../_internal/testing/random.ts";
 import type { Executor } from "../execution/executor.ts";
 import * as orm from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
-import { MAX_KEPT_STATEMENTS } from "./statement_shapes.ts";
 
 const { and, eq, gt, integer, raw, sql, table, text, timestamp, value } = orm;
 
@@ -98,9 +97,9 @@ async function record(db: orm.Database, isCached: boolean): Promise<unknown[]> {
   const events: unknown[] = [];
   const undo = new Error("Undo");
   const running = db.transaction(async (tx) => {
-    for (let seed = 0; seed < 480; seed++) {
+    for (let seed = 0; seed < 900; seed++) {
       const executor: Executor = {
-        // A statement is kept for one dialect, so a copy never finds one.
+        // Statements are kept for the dialect itself, not for a copy.
         dialect: isCached ? tx.dialect : { ...tx.dialect },
         execute(query, wide) {
           events.push({ seed, ...query, wide });
@@ -146,7 +145,8 @@ async function countCompiled(run: () => Promise<void>): Promise<number> {
   return count;
 }
 
-databaseTest("kept statements send and return the same as new ones", async (db) => {
+Deno.test("kept statements send and return the same as new ones", async () => {
+  await using db = orm.memory();
   await db.createTables(items);
   await db.insert(items).values(ROWS).run();
 
@@ -157,9 +157,10 @@ databaseTest("kept statements send and return the same as new ones", async (db) 
     assertEquals(withoutTimes(actual![at]), withoutTimes(event));
   }
   assert(kept < anew * 0.6, `${kept} of ${anew} statements were compiled`);
-}, { onEngine: false });
+});
 
-databaseTest("a statement is compiled once for all values and transactions", async (db) => {
+Deno.test("a statement is compiled once for all values and transactions", async () => {
+  await using db = orm.memory();
   const own = defineItems("own");
   await db.createTables(own);
   await db.insert(own).values(ROWS).run();
@@ -173,7 +174,7 @@ databaseTest("a statement is compiled once for all values and transactions", asy
     }
   });
   assertEquals(count, 3);
-}, { onEngine: false });
+});
 
 databaseTest("an upsert that sets values builds no statement from its rows", async (db) => {
   await db.createTables(items);
@@ -213,19 +214,15 @@ databaseTest("an upsert compares a decimal that its plain SQL names as a number"
   assertEquals(rows, [{ id: 1, price: "10.5" }]);
 }, { onEngine: false });
 
-Deno.test("the cache of statements is bounded, for one table and for all", async () => {
+Deno.test("the cache of statements is bounded", async () => {
   await using db = orm.memory();
   const first = defineItems();
-  const compile = (source: typeof items, number: number) =>
-    db.select().from(source).where(raw(`${number} = 1`)).compile();
-  const countFirst = () => countCompiled(() => Promise.resolve(void compile(first, 0)));
+  const compile = (number: number) => db.select().from(first).where(raw(`${number} = 1`)).compile();
+  const countFirst = () => countCompiled(() => Promise.resolve(void compile(0)));
   assertEquals([await countFirst(), await countFirst()], [1, 0]);
 
-  for (let number = 1; number <= 100; number++) compile(first, number);
+  for (let number = 1; number <= 100; number++) compile(number);
   assertEquals([await countFirst(), await countFirst()], [1, 0]);
-
-  for (let number = 1; number <= MAX_KEPT_STATEMENTS; number++) compile(items, number);
-  assertEquals(await countFirst(), 1);
 });
 
 Deno.test("a kept statement still finds another program's format, and another database's select", async () => {
