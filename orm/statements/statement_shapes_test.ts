@@ -29,7 +29,7 @@ const ROWS = Array.from({ length: 12 }, (_, id) => ({
   removedAt: id % 6 === 5 ? new Date(0) : null,
 }));
 
-/** `form` draws what the program spells out, and `data` draws its values. */
+/** `form` draws what three statements in a row share, and `data` what they do not. */
 function drawCondition(form: Pick, data: Pick, depth = 0): orm.Sql {
   const inner = () => drawCondition(form, data, depth + 1);
   const choices = [
@@ -72,7 +72,7 @@ function drawSelect(db: Builders, form: Pick, data: Pick): Promise<unknown> {
   if (form(3) === 0) {
     const { asc, desc } = orm;
     const { stock, price } = items;
-    order = [[asc(stock), desc(stock), desc(stock).nullsLast(), price][form(4)]!, items.id];
+    order = [[asc(stock), desc(stock), desc(stock).nullsLast(), price][data(4)]!, items.id];
   }
   if (form(4) === 0) query = query.limit([1, 3, 200, 300][data(4)]!);
   if (form(4) === 0) query = query.offset(data(5));
