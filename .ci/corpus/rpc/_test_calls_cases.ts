@@ -2,7 +2,7 @@
 /** Procedures, their inputs and their results. */
 import { httpLink } from "npm:@trpc/client@11.25.2";
 import { z } from "npm:zod@4.6.7";
-import { HttpRpcClient, RpcHandler } from "../../../rpc/http/mod.ts";
+import { acceptBatches, HttpRpcClient, RpcHandler } from "../../../rpc/http/mod.ts";
 import type { Case } from "../case.ts";
 import { catchError, connect, connectTrpc, createTrpcFetch, ENDPOINT, t } from "./_test_clients.ts";
 
@@ -204,11 +204,17 @@ export const cases: Case[] = [
       await Promise.all([client.echo.mutate(1), client.echo.mutate(2)]);
       return { requests };
     },
-    result: { requests: 1 },
-    difference: {
-      kind: "missing",
-      reason: "`HttpRpcClient` sends a request for each call. `BrowserRpcClient` and `RpcClient` " +
-        "send all calls over one connection.",
+    async ours() {
+      let requests = 0;
+      const respond = acceptBatches(new RpcHandler({ services: { Api: { echo } } }));
+      const fetch = (request) => {
+        requests++;
+        return respond(request);
+      };
+      const api = new HttpRpcClient(ENDPOINT, { fetch, batch: true }).service("Api");
+      await Promise.all([api.echo(1), api.echo(2)]);
+      return { requests };
     },
+    result: { requests: 1 },
   },
 ];
