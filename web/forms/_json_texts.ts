@@ -18,11 +18,11 @@ function isWrittenAsText({ type }: Input): boolean {
   return type === "date" || type === "bigint";
 }
 
-/** Whether a schema may take a date, an instant or a `bigint` anywhere. */
-export function mayTakeDateOrBigInt(inputs: readonly Input[]): boolean {
+/** Whether a schema may take a date or a `bigint` anywhere, or an instant that a zone would change. */
+export function mayTakeDateOrBigInt(inputs: readonly Input[], hasZone: boolean): boolean {
   const found = new Set(inputs);
   for (const input of found) {
-    if (isWrittenAsText(input) || input.type === "instant") return true;
+    if (isWrittenAsText(input) || hasZone && input.type === "instant") return true;
     if (found.size > MAX_SEARCHED_INPUTS) continue;
     if (input.type !== "object" && input.type !== "array") continue;
 
@@ -37,6 +37,8 @@ function readDateOrBigInt(inputs: readonly Input[], text: string, zone?: TimeZon
     const time = readLocalTime(text, zone);
     if (time instanceof Date) return time.toISOString();
   }
+
+  if (!inputs.some(isWrittenAsText)) return text;
 
   const takesText = inputs.some((input) =>
     TEXTS.includes(input.type) || input.type === "literal" && input.value === text
@@ -57,19 +59,27 @@ export function withDatesAndBigInts(
   inputs: readonly Input[],
   zone?: TimeZone,
 ): unknown {
+  if (typeof body === "string") return readDateOrBigInt(inputs, body, zone);
+
   const root = { body };
   const open: [Record<string, unknown>, string, readonly Input[]][] = [[root, "body", inputs]];
   for (let place = open.pop(); place !== undefined; place = open.pop()) {
     const [holder, key, taken] = place;
     const member = holder[key];
-    if (typeof member === "string") setMember(holder, key, readDateOrBigInt(taken, member, zone));
     if (typeof member !== "object" || member === null || taken.length > MAX_ALTERNATIVES) continue;
     if (!taken.some(({ type }) => type === "object" || type === "array")) continue;
 
     // The handler may read the request's JSON too, so that stays as it came.
     const copy = (Array.isArray(member) ? [...member] : { ...member }) as Record<string, unknown>;
     setMember(holder, key, copy);
-    for (const name of Object.keys(copy)) open.push([copy, name, partInputs(taken, name)]);
+    for (const name of Object.keys(copy)) {
+      const part = copy[name];
+      if (typeof part === "object") open.push([copy, name, partInputs(taken, name)]);
+      if (typeof part !== "string") continue;
+
+      const read = readDateOrBigInt(partInputs(taken, name), part, zone);
+      if (read !== part) setMember(copy, name, read);
+    }
   }
   return root.body;
 }

@@ -1,5 +1,6 @@
 /** Reads the fields of a form or a query, or parameters or headers, as a schema takes them. */
 import { mayHaveLongInteger } from "../../_internal/exact_integer.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isPlainObject, isRecord } from "../../_internal/records.ts";
 import {
   describePath,
@@ -168,7 +169,8 @@ export class FieldReader {
   readonly #columns: RowSchema["~columns"];
   readonly #keys = new Map<string, readonly string[]>();
   readonly #isSchema: boolean;
-  #takesDateOrBigInt: boolean | undefined;
+  /** Whether a text of a JSON body may change, by whether the request has a time zone. */
+  readonly #changesTexts = new Map<boolean, boolean>();
 
   constructor(validator: object) {
     const columns = (validator as RowSchema)["~columns"];
@@ -228,8 +230,10 @@ export class FieldReader {
 
   /** Returns a JSON body with the dates and `bigint`s that the schema takes in place of their text. */
   reviveJson(value: unknown, zone: TimeZone | undefined): unknown {
-    this.#takesDateOrBigInt ??= mayTakeDateOrBigInt(this.#shape());
-    return this.#takesDateOrBigInt ? withDatesAndBigInts(value, this.#shape(), zone) : value;
+    const hasZone = zone !== undefined;
+    const search = () => mayTakeDateOrBigInt(this.#shape(), hasZone);
+    const changesTexts = getOrInsert(this.#changesTexts, hasZone, search);
+    return changesTexts ? withDatesAndBigInts(value, this.#shape(), zone) : value;
   }
 
   /** Splits a header or a parameter of the path at its commas where the schema takes only a list. */

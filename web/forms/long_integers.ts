@@ -34,14 +34,16 @@ export function keepsDigits(digits: string): boolean {
   return String(Number(digits)) === digits;
 }
 
+function findPartInputs(input: Input, key: string): readonly Input[] {
+  if (input.type === "any") return ANY;
+  if (input.type === "object") return (input.members.get(key) ?? input.rest)?.() ?? [];
+  return input.type === "array" ? (input.items[Number(key)] ?? input.rest)?.() ?? [] : [];
+}
+
 /** Returns the inputs of one member or item. */
 export function partInputs(inputs: readonly Input[], key: string): readonly Input[] {
-  const parts = inputs.flatMap((input) => {
-    if (input.type === "any") return ANY;
-    if (input.type === "object") return (input.members.get(key) ?? input.rest)?.() ?? [];
-    return input.type === "array" ? (input.items[Number(key)] ?? input.rest)?.() ?? [] : [];
-  });
-  return [...new Set(parts)];
+  if (inputs.length === 1) return findPartInputs(inputs[0]!, key);
+  return [...new Set(inputs.flatMap((input) => findPartInputs(input, key)))];
 }
 
 function pathOf(place: Step): string[] {

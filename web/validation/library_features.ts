@@ -1,6 +1,6 @@
 /**
- * Tells whether a schema of zod 4 or Valibot has a codec or a `writeOnly` mark anywhere, which Standard
- * Schema does not say. It reads only the public properties of schemas, and never follows a value.
+ * Tells whether a schema of zod 4 or Valibot has a codec, a `writeOnly` mark or an asynchronous step anywhere,
+ * which Standard Schema does not say. It reads only the documented properties of schemas, and never follows a value.
  */
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 
@@ -16,6 +16,7 @@ interface Part {
   readonly metadata?: Annotations;
   readonly shape?: object;
   readonly entries?: object;
+  readonly checks?: readonly { readonly _zod: { readonly def: { readonly check: string } } }[];
   getter?(): unknown;
   meta?(): Annotations | undefined;
 }
@@ -37,6 +38,13 @@ const PLAIN_TYPES = [
   ...["object", "array", "tuple", "record", "union", "optional", "nullable", "default"],
 ];
 
+/** The types and the checks of zod that never wait for a function of the program. */
+const SYNCHRONOUS_TYPES = [...PLAIN_TYPES, "bigint", "literal", "any", "unknown", "never"];
+const SYNCHRONOUS_CHECKS = [
+  ...["less_than", "greater_than", "multiple_of", "number_format", "string_format"],
+  ...["min_length", "max_length", "length_equals", "overwrite"],
+];
+
 /** A recursive schema can make new parts without end. */
 const MAX_PARTS = 20_000;
 
@@ -46,6 +54,10 @@ export interface LibraryFeatures {
   readonly hasOneWayTransform: boolean;
   /** Whether `JSON.stringify()` is known to write all of its output. */
   readonly isPlain: boolean;
+  /** Whether it is a schema of zod that is known to return its result at once. */
+  readonly isSynchronous: boolean;
+  /** Whether its output may have a `Date` where its input has a text. */
+  readonly mayParseDates: boolean;
   /** The parts that are marked `writeOnly`. */
   readonly marked: readonly object[];
 }
@@ -73,12 +85,20 @@ function isMarked(part: Part): boolean {
   return annotations?.writeOnly === true;
 }
 
+function isSynchronousPart({ def }: Part): boolean {
+  if (!SYNCHRONOUS_TYPES.includes(def?.type ?? "")) return false;
+  return (def!.checks ?? []).every((check) => SYNCHRONOUS_CHECKS.includes(check._zod.def.check));
+}
+
 /** Throws what a lazy part throws whose target is not defined yet. */
 export function findFeatures(schema: StandardSchema): LibraryFeatures {
   const { vendor } = schema["~standard"];
   const isReadable = vendor === "valibot" || vendor === "zod" && "def" in schema;
   const parts = isReadable ? listParts(schema) : [];
+  const isSynchronous = isReadable && parts.length <= MAX_PARTS && parts.every(isSynchronousPart);
   return {
+    isSynchronous,
+    mayParseDates: !isSynchronous || parts.some(({ def }) => def?.type === "date"),
     hasCodec: parts.some(({ def }) => def?.reverseTransform !== undefined),
     hasOneWayTransform: parts.some(({ def }) => def?.type === "transform"),
     isPlain: isReadable && parts.every(({ def }) => PLAIN_TYPES.includes(def?.type ?? "")),

@@ -13,6 +13,7 @@ import { jsonSchemaOf } from "./json_schema_of.ts";
 import type { Context, RouteHandler, StatusResponse } from "../context.ts";
 import type { JsonResponse, Resolved } from "../response/types.ts";
 import { HttpError } from "../http_error.ts";
+import { planRequest } from "./_request_plan.ts";
 import { DeclaredResponses } from "./_responses.ts";
 import { FieldReader, type ReadFields } from "../forms/field_reader.ts";
 import type { FormOptions } from "../forms/form_options.ts";
@@ -481,14 +482,15 @@ export function validate(
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     const zone = zoneName === undefined ? undefined : zoneNamed(zoneName);
-    for (const [part, validator] of entries) {
+    for (const [part, given] of entries) {
       const reader = readers.get(part)!;
-      let result = await read(part, validator, reader, c);
+      const { validator, mayParseDates } = planRequest(given);
+      let result = await read(part, given, reader, c);
       if (result.issues === undefined && part === "json") {
         const json = result.value;
         const revived = reader.reviveJson(json, zone);
         result = await check(part, validator, revived);
-        if ("~standard" in validator) result = placeParsedTimes(revived, result, zone);
+        if (mayParseDates) result = placeParsedTimes(revived, result, zone);
         if (mayHaveLongInteger(json)) result = refuseRounded(json, result);
       } else if (result.issues === undefined) {
         const sent = result.value as readonly Field[];
@@ -507,7 +509,7 @@ export function validate(
         const hasTime = fields.some(([, value]) =>
           typeof value === "string" && value.includes(":")
         );
-        if (hasTime && "~standard" in validator) {
+        if (hasTime && mayParseDates) {
           result = placeParsedTimes(read.value, result, zone);
         }
         if (fields.some(hasLongDigits)) result = refuseRounded(read.value, result);

@@ -427,3 +427,56 @@ ifAllowed.test("An alternative with an `undefined` property gives way to no open
   const Views = v.union([Public, v.object({ error, passwordHash: v.string() })]);
   assertEquals(await send(Views, row), { error: "No" });
 });
+
+function postJson(app, body, headers = {}) {
+  const allHeaders = { "content-type": "application/json", ...headers };
+  return app.request("/", { method: "POST", headers: allHeaders, body: JSON.stringify(body) });
+}
+
+ifAllowed.test("A request runs zod's own checks without its slower asynchronous entry", async () => {
+  const User = z.object({ name: z.string().trim().min(1), tags: z.array(z.email()).default([]) });
+  let calls = 0;
+  const { safeParseAsync } = User;
+  Object.defineProperty(User, "safeParseAsync", {
+    value(value) {
+      calls++;
+      return safeParseAsync(value);
+    },
+  });
+  const app = new App().post("/", validate({ json: User }, (c, { json }) => c.json(json)));
+
+  assertEquals(await (await postJson(app, { name: " Ada " })).json(), { name: "Ada", tags: [] });
+  assertEquals((await (await postJson(app, { name: " " })).json()).errors[0].path, "name");
+  assertEquals(calls, 0);
+});
+
+ifAllowed.test("A request runs an asynchronous step of zod once, wherever it is", async () => {
+  let calls = 0;
+  const step = () => Promise.resolve(++calls > 0);
+  const parts = {
+    refine: z.string().refine(step),
+    superRefine: z.string().superRefine(step),
+    transform: z.string().transform(step),
+    custom: z.custom(step),
+    lazy: z.lazy(() => z.string().refine(step)),
+    property: z.string().check(z.property("length", z.number().refine(step))),
+    union: z.union([z.null(), z.string().refine(step).optional()]),
+  };
+  for (const [name, part] of Object.entries(parts)) {
+    const json = z.array(z.record(z.string(), part));
+    const app = new App().post("/", validate({ json }, (c) => c.text("ok")));
+    calls = 0;
+    assertEquals(await (await postJson(app, [{ name: "Ada" }])).text(), "ok", name);
+    assertEquals(calls, 1, name);
+  }
+});
+
+ifAllowed.test("A local time in JSON becomes an instant in each request that has a zone", async () => {
+  const options = { json: z.array(z.iso.datetime()), timeZone: (c) => c.req.header("zone") };
+  const app = new App().post("/", validate(options, (c, { json }) => c.json(json)));
+  const times = ["2026-01-05T09:00"];
+
+  assertEquals((await postJson(app, times)).status, 400);
+  const placed = await postJson(app, times, { zone: "Asia/Tokyo" });
+  assertEquals(await placed.json(), ["2026-01-05T00:00:00.000Z"]);
+});
