@@ -207,6 +207,8 @@ export class CompactionJob {
   /** The greatest sequence number seen. */
   newest = 0;
   entriesOut = 0;
+  /** The size of the entries read so far. A step ends after a whole entry, however large. */
+  mergedBytes = 0;
 
   /** Takes cursors over the inputs and closes them at the end. */
   constructor(plan: CompactionPlan, cursors: Cursor[], sink: TableSink, name: string) {
@@ -251,7 +253,7 @@ export class CompactionJob {
   /** Works on about this many bytes of input; whether it is done. */
   step(bytes: number): boolean {
     const { merge, plan } = this;
-    let left = bytes;
+    const endBytes = this.mergedBytes + bytes;
     for (;;) {
       const top = merge.top;
       if (top === undefined) {
@@ -259,8 +261,8 @@ export class CompactionJob {
         merge.close();
         return true;
       }
-      if (left <= 0) return false;
-      left -= top.keyLength + (top.live ? top.valueLength : 0) + 8;
+      if (this.mergedBytes >= endBytes) return false;
+      this.mergedBytes += top.keyLength + (top.live ? top.valueLength : 0) + 8;
       const order = this.keyLength < 0
         ? 1
         : compareRanges(top.key, top.keyStart, top.keyLength, this.key, 0, this.keyLength);

@@ -87,7 +87,9 @@ export class Compactor {
   #seek: Table | undefined;
   #picked: Picked | undefined;
   #job: CompactionJob | undefined;
+  /** The bytes that writes still have to merge. */
   #debt = 0;
+  #writes = 0;
   /** Settles after the next piece of the job that runs here. */
   #slice: Promise<void> | undefined;
   #worker: CompactionWorker | undefined;
@@ -115,14 +117,21 @@ export class Compactor {
     return this.#host.version.levels[0]!.length;
   }
 
-  /** Whether writers wait for the worker. */
+  /** Whether writers wait for the worker, or for the rest of their share. */
   get stalled(): boolean {
-    return this.#remote !== undefined && this.level0 >= SLOW_TABLES;
+    return this.#isInDebt || this.#remote !== undefined && this.level0 >= SLOW_TABLES;
   }
 
-  /** Resolves as `done`, once the worker has caught up. */
+  get #isInDebt(): boolean {
+    return this.#slice !== undefined && this.#debt >= SLICE_BYTES;
+  }
+
+  /** Resolves as `done`, once compaction has caught up. */
   async relief(done: Promise<void>): Promise<void> {
+    const write = this.#writes;
     await done;
+    // A later write takes over the debt.
+    while (this.#isInDebt && this.#writes === write) await this.#slice;
     if (this.level0 >= STOP_TABLES) {
       while (this.#remote !== undefined && this.level0 >= STOP_TABLES) await this.#remote;
     } else await turn();
@@ -170,17 +179,25 @@ export class Compactor {
     this.wake();
   }
 
-  /** A write of this many bytes does its share. */
+  /**
+   * A write of this many bytes does its share. A large one leaves most of it to the slices between turns
+   * of the event loop, or to the next write if that comes first.
+   */
   pace(bytes: number): void {
+    this.#writes++;
     if (this.#host.ttl) this.#wakeForExpiry();
-    if (this.#job === undefined) return;
+    if (this.#job === undefined) {
+      this.#debt = 0;
+      return;
+    }
     const { level0 } = this;
     if (level0 < LEVEL_0_TABLES && this.#picked!.level === 0) return;
     // Dead entries are only read, which costs far less than merging them.
     const isHurried = level0 >= SLOW_TABLES || this.#picked === this.#reclaiming;
-    this.#debt += bytes * (isHurried ? 12 : 2);
-    while (this.#job !== undefined && (this.#debt >= SLICE_BYTES || this.level0 >= STOP_TABLES)) {
-      this.#debt = Math.max(0, this.#debt - SLICE_BYTES);
+    const share = bytes * (isHurried ? 12 : 2);
+    const maxDebt = Math.max(SLICE_BYTES, share - SLICE_BYTES);
+    this.#debt += share;
+    while (this.#job !== undefined && (this.#debt >= maxDebt || this.level0 >= STOP_TABLES)) {
       try {
         this.#run(SLICE_BYTES);
       } catch (error) {
@@ -350,6 +367,7 @@ export class Compactor {
   #run(bytes: number): void {
     const job = this.#job;
     if (job === undefined) return;
+    const { mergedBytes } = job;
     let done = false;
     try {
       done = this.#host.guard("a compaction", () => job.step(bytes));
@@ -358,6 +376,7 @@ export class Compactor {
       this.#rest(this.#created);
       throw error;
     }
+    this.#debt = Math.max(0, this.#debt - (job.mergedBytes - mergedBytes));
     if (!done) return;
     const picked = this.#picked!;
     this.#job = undefined;

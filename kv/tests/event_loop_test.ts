@@ -1,6 +1,7 @@
-import { assert } from "@std/assert";
+import { assert, assertLessOrEqual } from "@std/assert";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { immediate } from "../../_internal/time.ts";
+import { CompactionJob } from "../compaction/compaction.ts";
 import { Database, MemoryFileSystem } from "../mod.ts";
 
 const key = (i: number) => new TextEncoder().encode(`k${i}`);
@@ -53,4 +54,31 @@ Deno.test("A few reads of large values let timers run", async () => {
     await read();
     assert(hasTurned, name);
   }
+});
+
+Deno.test("A put of a large value leaves most of its share of compaction to later turns", async () => {
+  const VALUE_BYTES = 300_000;
+  const options = { fileSystem: new MemoryFileSystem(), memtableBytes: 5 * VALUE_BYTES };
+  await using db = await Database.open("/db", { ...options, compression: "none" });
+
+  const { put } = CompactionJob.prototype;
+  let merged = 0;
+  let mostValues = 0;
+  CompactionJob.prototype.put = function (...args): void {
+    // A flush is a job too, and has no levels below it.
+    if (this.plan.deeper?.length) merged++;
+    put.apply(this, args);
+  };
+  try {
+    for (let i = 0; i < 80; i++) {
+      const before = merged;
+      const written = db.put(key(i * 37 % 101), new Uint8Array(VALUE_BYTES));
+      mostValues = Math.max(mostValues, merged - before);
+      await written;
+    }
+  } finally {
+    CompactionJob.prototype.put = put;
+  }
+  assert(merged > 40, "too little was compacted");
+  assertLessOrEqual(mostValues, 1);
 });
