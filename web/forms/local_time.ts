@@ -16,9 +16,11 @@ export function zoneNamed(name: string): TimeZone {
 /** Returns the epoch milliseconds that a local time would have in UTC, or NaN if it is not one. */
 export function parseLocalTime(text: string): number {
   const { day, clock = "00:00" } = LOCAL_TIME.exec(text)?.groups ?? {};
+  if (day === undefined) return NaN;
+
   const localMs = Date.parse(`${day}T${clock}Z`);
   // `Date.parse()` takes the 30th of February for a day in March.
-  return day !== undefined && new Date(localMs).toJSON()?.startsWith(day) ? localMs : NaN;
+  return new Date(localMs).getUTCDate() === Number(day.slice(-2)) ? localMs : NaN;
 }
 
 /** Returns the first instant with a local time, or `undefined` if the clocks skip that time. */
