@@ -88,9 +88,7 @@ export function checkQueryText(query: string, isRead: (name: string) => boolean)
 
 /** Returns the names and values of a URL's query, after {@linkcode checkQueryText}. */
 export function queryFields(url: URL, isRead: (name: string) => boolean): [string, string][] {
-  const fields: [string, string][] = [];
-  // On Deno, the iterator takes several times as long.
-  url.searchParams.forEach((value, name) => fields.push([name, value]));
+  const fields = [...url.searchParams];
   if (fields.some((field) => field.some(mayBeDamaged))) checkQueryText(url.search.slice(1), isRead);
   return fields;
 }

@@ -13,6 +13,7 @@ import { jsonSchemaOf } from "./json_schema_of.ts";
 import type { Context, RouteHandler, StatusResponse } from "../context.ts";
 import type { JsonResponse, Resolved } from "../response/types.ts";
 import { HttpError } from "../http_error.ts";
+import { readQuery } from "./_query.ts";
 import { planRequest } from "./_request_plan.ts";
 import { DeclaredResponses } from "./_responses.ts";
 import { FieldReader, type ReadFields } from "../forms/field_reader.ts";
@@ -26,7 +27,6 @@ import {
   violationsOf,
 } from "../forms/refused_form.ts";
 import { type Field, fieldsOf } from "../request/body_readers.ts";
-import { queryFields } from "../request/charset.ts";
 import { mayBeOptional } from "./optional_body.ts";
 import type {
   RequestValidators,
@@ -215,7 +215,7 @@ type Part = keyof RequestValidators;
 const READERS: Readonly<Record<Part, (c: Context, reader: FieldReader) => unknown>> = {
   json: (c) => c.lazyReq.json(),
   form: (c) => fieldsOf(c.lazyReq),
-  query: (c, reader) => queryFields(new URL(c.lazyReq.url), (name) => reader.takes(name)),
+  query: (c, reader) => readQuery(c.lazyReq.url, (name) => reader.takes(name)),
   params: (c) => Object.entries(c.params).filter(([, value]) => value !== undefined),
   headers: (c) => [...c.lazyReq.headers],
 };
