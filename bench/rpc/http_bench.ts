@@ -78,3 +78,26 @@ await addRow("RPC over HTTP: 20 concurrent calls, which all send in a batch", {
   },
   trpc: () => twenty(() => trpcBatching.list.mutate(1)),
 });
+
+const { z } = await peer("zod@4.6.7");
+const Line = z.object({ sku: z.string(), qty: z.int().min(1), price: z.number() });
+const Orders = z.array(z.object({ id: z.int(), placed: z.iso.datetime(), lines: z.array(Line) }));
+
+const checking = new RpcHandler();
+checking.register("Shop", Shop, { schemas: { save: Orders } });
+const oursChecked = new HttpRpcClient(urlOf(checking.fetch));
+const checkedRouter = t.router({
+  save: t.procedure.input(Orders).mutation(({ input }: { input: unknown[] }) => Shop.save(input)),
+});
+const checkedUrl = urlOf((req) =>
+  fetchRequestHandler({ endpoint: "/rpc", req, router: checkedRouter })
+);
+const trpcChecked = createTRPCClient({ links: [httpLink({ url: checkedUrl })] });
+
+for (const count of [1, 200]) {
+  const list = orders(count);
+  await addRow(`RPC over HTTP: an argument of ${count} orders, checked by Zod`, {
+    groundwork: async () => await oursChecked.call("Shop.save", [list]),
+    trpc: async () => await trpcChecked.save.mutate(list),
+  });
+}
