@@ -13,6 +13,8 @@ import { jsonSchemaOf } from "./json_schema_of.ts";
 import type { Context, RouteHandler, StatusResponse } from "../context.ts";
 import type { JsonResponse, Resolved } from "../response/types.ts";
 import { HttpError } from "../http_error.ts";
+import { readQuery } from "./_query.ts";
+import { planRequest } from "./_request_plan.ts";
 import { DeclaredResponses } from "./_responses.ts";
 import { FieldReader, type ReadFields } from "../forms/field_reader.ts";
 import type { FormOptions } from "../forms/form_options.ts";
@@ -25,7 +27,6 @@ import {
   violationsOf,
 } from "../forms/refused_form.ts";
 import { type Field, fieldsOf } from "../request/body_readers.ts";
-import { queryFields } from "../request/charset.ts";
 import { mayBeOptional } from "./optional_body.ts";
 import type {
   RequestValidators,
@@ -214,7 +215,7 @@ type Part = keyof RequestValidators;
 const READERS: Readonly<Record<Part, (c: Context, reader: FieldReader) => unknown>> = {
   json: (c) => c.lazyReq.json(),
   form: (c) => fieldsOf(c.lazyReq),
-  query: (c, reader) => queryFields(new URL(c.lazyReq.url), (name) => reader.takes(name)),
+  query: (c, reader) => readQuery(c.lazyReq.url, (name) => reader.takes(name)),
   params: (c) => Object.entries(c.params).filter(([, value]) => value !== undefined),
   headers: (c) => [...c.lazyReq.headers],
 };
@@ -481,14 +482,15 @@ export function validate(
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     const zone = zoneName === undefined ? undefined : zoneNamed(zoneName);
-    for (const [part, validator] of entries) {
+    for (const [part, given] of entries) {
       const reader = readers.get(part)!;
-      let result = await read(part, validator, reader, c);
+      const { validator, mayParseDates } = planRequest(given);
+      let result = await read(part, given, reader, c);
       if (result.issues === undefined && part === "json") {
         const json = result.value;
         const revived = reader.reviveJson(json, zone);
         result = await check(part, validator, revived);
-        if ("~standard" in validator) result = placeParsedTimes(revived, result, zone);
+        if (mayParseDates) result = placeParsedTimes(revived, result, zone);
         if (mayHaveLongInteger(json)) result = refuseRounded(json, result);
       } else if (result.issues === undefined) {
         const sent = result.value as readonly Field[];
@@ -507,7 +509,7 @@ export function validate(
         const hasTime = fields.some(([, value]) =>
           typeof value === "string" && value.includes(":")
         );
-        if (hasTime && "~standard" in validator) {
+        if (hasTime && mayParseDates) {
           result = placeParsedTimes(read.value, result, zone);
         }
         if (fields.some(hasLongDigits)) result = refuseRounded(read.value, result);
