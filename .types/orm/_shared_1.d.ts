@@ -6867,12 +6867,20 @@ export declare class SqliteWorkerDriver implements Driver {
 }
 /** A row, the new values of an update, or the values of named placeholders. */
 export type NamedValues = Readonly<Record<string, unknown>>;
+/** A statement whose text is known. It is written only if stored values have to be converted. */
+interface CompiledBefore {
+	readonly plain: CompiledTemplate;
+	readonly columns: StoredColumn[] | undefined;
+	readonly write: () => Sql;
+}
 /** A compiled statement that adapts to the values in the columns that it reads. */
 export declare class CheckedTemplate {
 	#private;
 	/** The statement for columns whose values are all in their own form. */
 	readonly plain: CompiledTemplate;
-	constructor(executor: Executor, statement: Sql);
+	/** The columns in which another program's format would change the result. */
+	readonly columns: StoredColumn[] | undefined;
+	constructor(executor: Executor, statement: Sql | CompiledBefore);
 	/**
 	 * The statement to run now, for a result of `plain.bind()`. It is a promise only where the
 	 * database has to be asked; the arguments are bound before that, so that they cannot change.

@@ -4714,6 +4714,8 @@ export interface MultipartSource {
 declare class Splitter {
 	#private;
 	constructor(reader: ChunkReader, boundary: string);
+	/** Takes the first boundary, which needs no line before it, and ignores any preamble. */
+	start(): Promise<void>;
 	/** The next stretch of what lies before the boundary; `undefined` at the boundary, which is taken. */
 	next(): Promise<Uint8Array | undefined>;
 	/** A chunk that can be given away: a copy, unless it is all that is left of its buffer. */
