@@ -9,13 +9,14 @@ import { type Ratios, summarizeRatios } from "./ratios.ts";
 
 /** The cold figure is the mean of a side's first calls, for this much CPU time. */
 export const COLD_MICROSECONDS = 30_000;
-const WARM_UP_MICROSECONDS = 200_000;
-const ROUND_MICROSECONDS = 20_000;
+/** With less, the optimizer's threads are still at work in the rounds. */
+const WARM_UP_MICROSECONDS = 800_000;
+const ROUND_MICROSECONDS = 40_000;
 /** Linux counts the time of other programs in ticks of 10 ms, so they need longer rounds. */
 const PROGRAM_ROUND_MICROSECONDS = 100_000;
-const ROUNDS = 5;
+const ROUNDS = 7;
 const MIN_ROUNDS = 3;
-const MAX_CONTEST_MS = 1_000;
+const MAX_CONTEST_MS = 1_500;
 
 export type Work = () => unknown;
 
