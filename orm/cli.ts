@@ -41,7 +41,7 @@ import {
   pushSchema,
   type TrialOptions,
   writeMigration,
-} from "./migrations/mod.ts";
+} from "./migrations.ts";
 import { Shell } from "./shell.ts";
 import type { ValueKind } from "./values/value_kind.ts";
 import {

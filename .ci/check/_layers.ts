@@ -72,7 +72,7 @@ const ORM_LAYERS: Readonly<Record<string, readonly string[]>> = {
   drivers: ["sqlite/", "postgres/", "open.ts"],
   migrations: ["migrations/", "adoption/"],
   jobs: ["jobs/"],
-  entries: ["mod.ts", "jobs.ts", "models/", "lint.ts"],
+  entries: ["mod.ts", "jobs.ts", "migrations.ts", "models/", "lint.ts"],
   commands: ["cli.ts", "shell.ts", "shell/", "internal.ts", "examples/", "query_bench.ts"],
 };
 

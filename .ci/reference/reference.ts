@@ -58,7 +58,7 @@ async function readExports(files: string[]): Promise<(file: string) => Export[]>
 const ENTRIES = new Map([
   ...LIBRARIES.map((name) => [name, `${name}/mod.ts`] as const),
   ["orm_jobs", "orm/jobs.ts"],
-  ["orm_migrations", "orm/migrations/mod.ts"],
+  ["orm_migrations", "orm/migrations.ts"],
   ["git_host", "git/transport/host.ts"],
   ["git_plumbing", "git/plumbing.ts"],
   ["raft_core", "raft/protocol/mod.ts"],

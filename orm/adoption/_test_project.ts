@@ -10,7 +10,7 @@ import {
   migrateDown,
   migrateUp,
   modelSource,
-} from "../migrations/mod.ts";
+} from "../migrations.ts";
 
 /** Evaluates a module of models, and returns its exports. Edits need not add imports. */
 export function evaluate(source) {

@@ -9,7 +9,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { fingerprint } from "../migrations/schema/introspect.ts";
 import * as orm from "../mod.ts";
-import { introspect } from "../migrations/mod.ts";
+import { introspect } from "../migrations.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { Project } from "./_test_project.ts";
 import { LABELS } from "./_test_types.ts";

@@ -12,7 +12,7 @@ import {
   modelSource,
   pushSchema,
   writeMigration,
-} from "../migrations/mod.ts";
+} from "../migrations.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { Project } from "./_test_project.ts";

@@ -4,7 +4,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { running } from "../migrations/tests/_test_untouched.ts";
 import * as orm from "../mod.ts";
-import { generateMigration } from "../migrations/mod.ts";
+import { generateMigration } from "../migrations.ts";
 import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { Project } from "./_test_project.ts";

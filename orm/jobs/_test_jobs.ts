@@ -1,7 +1,7 @@
 /** The parts that the tests of jobs share. */
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { type Database, integer, table } from "../mod.ts";
-import { checkSchema } from "../migrations/mod.ts";
+import { checkSchema } from "../migrations.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { JobQueue, jobTables } from "../jobs.ts";
 

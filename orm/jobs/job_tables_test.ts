@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { DatabaseError, open, raw, sql } from "../mod.ts";
-import { checkSchema, generateMigration, migrateUp } from "../migrations/mod.ts";
+import { checkSchema, generateMigration, migrateUp } from "../migrations.ts";
 import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { JobQueue, jobTables } from "../jobs.ts";

@@ -7,7 +7,7 @@ import {
   migrateUp,
   migrationStatus,
   readMigrations,
-} from "./mod.ts";
+} from "../migrations.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 ifAllowed.test("`readMigrations()` skips a byte order mark, and refuses all but UTF-8", async () => {

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { DatabaseError, sql } from "../mod.ts";
-import { introspect, migrateUp } from "../migrations/mod.ts";
+import { introspect, migrateUp } from "../migrations.ts";
 import { cluster, postgresTest, serverTest } from "./_test_cluster.ts";
 import { postgres } from "./database.ts";
 

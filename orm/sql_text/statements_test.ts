@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { sql } from "../mod.ts";
-import { migrateUp } from "../migrations/mod.ts";
+import { migrateUp } from "../migrations.ts";
 import { Shell } from "../shell.ts";
 import { databaseTest } from "../testdata/databases.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import * as orm from "../mod.ts";
-import { checkSchema, generateMigration, migrateUp, type Migration } from "../migrations/mod.ts";
+import { checkSchema, generateMigration, migrateUp, type Migration } from "../migrations.ts";
 import { DatabaseError, date, integer, interval, numeric, raw, table, time } from "../mod.ts";
 import { createTableSql } from "../ddl/schema_sql.ts";
 import { databaseTest } from "../testdata/databases.ts";

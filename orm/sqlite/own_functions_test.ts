@@ -7,7 +7,7 @@ import {
   migrateDown,
   migrateUp,
   pushSchema,
-} from "../migrations/mod.ts";
+} from "../migrations.ts";
 import { DatabaseError, raw, sql, table, text } from "../mod.ts";
 
 const { a, j } = table("t", { a: text(), j: orm.json() });

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { createTableSql } from "../ddl/schema_sql.ts";
 import * as orm from "../mod.ts";
-import { generateMigration } from "../migrations/mod.ts";
+import { generateMigration } from "../migrations.ts";
 import { DatabaseError, date, integer, interval, json, numeric, raw, sql, text } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import {

@@ -1,6 +1,6 @@
 /** Models as plain data, random edits of them, and their three-way merge. */
 import * as orm from "../mod.ts";
-import type { Renames } from "../migrations/mod.ts";
+import type { Renames } from "../migrations.ts";
 
 type Builder = orm.ColumnBuilder<unknown, orm.InsertMode>;
 type Pick = (below: number) => number;

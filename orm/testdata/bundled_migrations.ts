@@ -1,6 +1,6 @@
 /** Prints what needs the SQL engine, which it does not import. The argument is an empty database. */
 import { open, sql } from "../mod.ts";
-import { migrateUp, migrationStatus } from "../migrations/mod.ts";
+import { migrateUp, migrationStatus } from "../migrations.ts";
 
 const migration = (name: string, up: string) => ({ name, up, down: "" });
 const printMessage = (error: Error) => console.log(error.message);

@@ -11,7 +11,7 @@ import {
   TABLE,
   type TableBase,
 } from "../mod.ts";
-import { checkSchema, introspect, modelSource } from "../migrations/mod.ts";
+import { checkSchema, introspect, modelSource } from "../migrations.ts";
 import { nameOf, primaryKeyOf } from "../table.ts";
 
 /** The source of a database's models, importing this checkout. */

@@ -7,7 +7,7 @@ import {
   introspect,
   migrateDown,
   migrateUp,
-} from "../migrations/mod.ts";
+} from "../migrations.ts";
 import { DatabaseError, integer, sql, table, text } from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";

@@ -2,7 +2,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { statementsIn } from "../sql_text/statements.ts";
 import { DatabaseError, memory, raw } from "../mod.ts";
-import { migrateUp } from "../migrations/mod.ts";
+import { migrateUp } from "../migrations.ts";
 
 const CUT_OFF = [
   ["CREATE TABLE a (n);\0CREATE TABLE b (n);", "NUL"],

@@ -2,7 +2,7 @@
 /** Code that was written for drizzle means the same here, or fails with a message that says what to write. */
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import * as orm from "../mod.ts";
-import { introspect } from "../migrations/mod.ts";
+import { introspect } from "../migrations.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const { bigint, blob, count, date, eq, integer, interval, memory, numeric, sql } = orm;

@@ -47,7 +47,7 @@ import {
   migrateUp,
   migrationText,
   modelSource,
-} from "../migrations/mod.ts";
+} from "../migrations.ts";
 import { orderOf } from "../expressions/order.ts";
 import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";

@@ -2,7 +2,7 @@
 /** The unit of expressions on columns that `mapped()` converts. */
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as orm from "../mod.ts";
-import { generateMigration } from "../migrations/mod.ts";
+import { generateMigration } from "../migrations.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const CENTS = orm.integer().scaled(100);

@@ -29,7 +29,7 @@ import {
   text,
   timestamp,
 } from "../mod.ts";
-import { migrateUp } from "../migrations/mod.ts";
+import { migrateUp } from "../migrations.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const names = table("names", { name: text().unique() });

@@ -3,7 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import * as orm from "../mod.ts";
-import { generateMigration, pushSchema } from "../migrations/mod.ts";
+import { generateMigration, pushSchema } from "../migrations.ts";
 import { DatabaseError, eq, gt, integer, now, numeric, raw, sql, table } from "../mod.ts";
 import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";

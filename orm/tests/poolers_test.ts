@@ -3,7 +3,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { DatabaseError, open, sql } from "../mod.ts";
-import { migrateUp } from "../migrations/mod.ts";
+import { migrateUp } from "../migrations.ts";
 import { directAndPooledTest, outcomeOf, pooledTest } from "../postgres/_test_pooled.ts";
 import { Gate, StoppedClock, WAITS } from "../postgres/_test_waits.ts";
 import { PostgresPool } from "../postgres/mod.ts";

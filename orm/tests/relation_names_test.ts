@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { integer, memory, one, Schema, table, text } from "../mod.ts";
-import { introspect, modelSource } from "../migrations/mod.ts";
+import { introspect, modelSource } from "../migrations.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 databaseTest("a relation takes the place of the column whose name it has", async (db) => {

@@ -13,7 +13,7 @@ import {
   generateMigration,
   introspect,
   migrateUp,
-} from "../migrations/mod.ts";
+} from "../migrations.ts";
 import { fingerprint } from "../migrations/schema/introspect.ts";
 import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";

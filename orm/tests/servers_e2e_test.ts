@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { blob, eq, integer, interval, open, sql, table, text } from "../mod.ts";
-import { generateMigration, migrateUp } from "../migrations/mod.ts";
+import { generateMigration, migrateUp } from "../migrations.ts";
 import { cluster, freePort, identityOf, postgresTest } from "../postgres/_test_cluster.ts";
 import { PostgresPool } from "../postgres/mod.ts";
 

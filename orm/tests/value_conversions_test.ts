@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { App } from "../../web/mod.ts";
 import * as orm from "../mod.ts";
-import { generateMigration, migrateUp, pushSchema } from "../migrations/mod.ts";
+import { generateMigration, migrateUp, pushSchema } from "../migrations.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const { DatabaseError, eq, integer, table } = orm;

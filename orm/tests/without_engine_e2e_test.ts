@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseError, sql } from "../mod.ts";
-import { migrateUp, migrateUpWithoutEngine } from "../migrations/mod.ts";
+import { migrateUp, migrateUpWithoutEngine } from "../migrations.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { postgres } from "../postgres/database.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { integer, open, table, text } from "../../orm/mod.ts";
-import { introspect } from "../../orm/migrations/mod.ts";
+import { introspect } from "../../orm/migrations.ts";
 import { assertFails, engineWith, frame, valuesOf } from "./_test_helpers.ts";
 import { Engine } from "./mod.ts";
 

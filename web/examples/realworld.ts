@@ -10,7 +10,7 @@
  */
 import { LruCache } from "../../cache/mod.ts";
 import * as orm from "../../orm/mod.ts";
-import { pushSchema } from "../../orm/migrations/mod.ts";
+import { pushSchema } from "../../orm/migrations.ts";
 import { and, desc, eq, integer, many, one, table, text, timestamp } from "../../orm/mod.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import * as web from "../mod.ts";

@@ -1,7 +1,7 @@
 /** Applies a folder that the ORM has generated, as `migrate up` does. */
 import { messageOf } from "../../../_internal/message_of.ts";
 import { open } from "../../../orm/mod.ts";
-import { migrateUp, readMigrations } from "../../../orm/migrations/mod.ts";
+import { migrateUp, readMigrations } from "../../../orm/migrations.ts";
 import { TestServiceError } from "../../drivers/test_service_error.ts";
 import { loginOf, type PostgresSettings } from "./definition.ts";
 import type { InitTarget } from "./_init_target.ts";

@@ -19,7 +19,7 @@ import {
 } from "../../../_internal/testing/store/fixtures.ts";
 import { JobQueue, jobTables } from "../../jobs.ts";
 import { open } from "../../mod.ts";
-import { checkSchema } from "../../migrations/mod.ts";
+import { checkSchema } from "../../migrations.ts";
 import { cluster, findPrograms, serverTest } from "../../postgres/_test_cluster.ts";
 import { migrateJobTables } from "../_test_jobs.ts";
 import { FORMAT } from "../job_tables.ts";

@@ -20,7 +20,7 @@ import {
   migrateUp,
   migrationStatus,
   pushSchema,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { fingerprint } from "./introspect.ts";
 import { cluster, serverTest, slowServerTest } from "../../postgres/_test_cluster.ts";
 import { modelsIn, roundTrip, sourceOf } from "../../testdata/round_trip.ts";

@@ -4,7 +4,7 @@ import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { quote, quoteText } from "../../sql_text/sql_tokens.ts";
 import type { Database } from "../../mod.ts";
-import { adoptDatabase, checkSchema, generateMigration } from "../mod.ts";
+import { adoptDatabase, checkSchema, generateMigration } from "../../migrations.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 import { modelsIn, sourceOf } from "../../testdata/round_trip.ts";
 

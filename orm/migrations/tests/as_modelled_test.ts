@@ -9,9 +9,9 @@ import {
   type Migration,
   pushSchema,
   type Renames,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { DatabaseError, table, text } from "../../mod.ts";
-import { generateMigration, migrateUp } from "../mod.ts";
+import { generateMigration, migrateUp } from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { checkBypasses } from "../check/check_database.ts";
 

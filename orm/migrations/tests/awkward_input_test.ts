@@ -25,7 +25,7 @@ import {
   generateMigration,
   mergeMigrations,
   migrateUp,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { modelsIn, sourceOf } from "../../testdata/round_trip.ts";
 import { running } from "./_test_untouched.ts";

@@ -12,7 +12,7 @@ import {
   migrateUp,
   type Migration,
   migrationStatus,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import {
   build,

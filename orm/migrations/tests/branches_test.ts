@@ -11,7 +11,7 @@ import {
   type MigrateUpOptions,
   type Migration,
   type Renames,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 import { type Edit, usersWith } from "../../testdata/released_branches.ts";
 import RELEASED from "../../testdata/released_branches.json" with { type: "json" };

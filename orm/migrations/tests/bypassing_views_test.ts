@@ -2,9 +2,9 @@
 /** A migration does not hand a role a view that shows it the rows which its policies hide. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { migrateDown, migrationStatus, pushSchema } from "../mod.ts";
+import { migrateDown, migrationStatus, pushSchema } from "../../migrations.ts";
 import { DatabaseError, open, sql, table, text } from "../../mod.ts";
-import { generateMigration, migrateUp } from "../mod.ts";
+import { generateMigration, migrateUp } from "../../migrations.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { pooledTest } from "../../postgres/_test_pooled.ts";
 

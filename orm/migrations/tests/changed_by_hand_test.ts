@@ -5,7 +5,7 @@ import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import * as orm from "../../mod.ts";
-import { generateMigration, migrateUp, pushSchema, writeMigration } from "../mod.ts";
+import { generateMigration, migrateUp, pushSchema, writeMigration } from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { running } from "./_test_untouched.ts";
 

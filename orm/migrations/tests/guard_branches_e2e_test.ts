@@ -1,7 +1,7 @@
 /** Branches of which one takes away the row-level security that the other relies on. */
 import { assertEquals, assertGreater, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { findBranches, mergeMigrations } from "../mod.ts";
+import { findBranches, mergeMigrations } from "../../migrations.ts";
 import {
   type Database,
   DatabaseError,
@@ -12,7 +12,13 @@ import {
   type TableBase,
   text,
 } from "../../mod.ts";
-import { checkSchema, generateMigration, migrateDown, migrateUp, type Migration } from "../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateDown,
+  migrateUp,
+  type Migration,
+} from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 
 /** A table with these policies. */

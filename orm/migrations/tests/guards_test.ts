@@ -2,7 +2,13 @@
 /** Row-level security, policies and view options in models, and what a migration restores. */
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { findBranches, introspect, mergeMigrations, modelSource, type Renames } from "../mod.ts";
+import {
+  findBranches,
+  introspect,
+  mergeMigrations,
+  modelSource,
+  type Renames,
+} from "../../migrations.ts";
 import {
   allowUnguarded,
   type Database,
@@ -24,7 +30,7 @@ import {
   migrateUp,
   type Migration,
   pushSchema,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { modelsIn } from "../../testdata/round_trip.ts";
 import { compareGuards } from "../check/check_database.ts";

@@ -7,7 +7,7 @@ import {
   migrateUp,
   type Migration,
   migrationStatus,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 

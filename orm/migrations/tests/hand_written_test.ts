@@ -1,7 +1,7 @@
 /** A migration removes only what a model once declared. */
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { introspect, mergeMigrations, migrationStatus } from "../mod.ts";
+import { introspect, mergeMigrations, migrationStatus } from "../../migrations.ts";
 import {
   type Database,
   DatabaseError,
@@ -20,7 +20,7 @@ import {
   migrateUp,
   type Migration,
   pushSchema,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { compareWithModels } from "../check/check_database.ts";
 

@@ -4,7 +4,7 @@ import "../../../servers/postgres/mod.ts"; // Without it, the engine needs --all
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import * as orm from "../../mod.ts";
-import { checkSchema, generateMigration, migrateUp, type Migration } from "../mod.ts";
+import { checkSchema, generateMigration, migrateUp, type Migration } from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 
 interface Design {

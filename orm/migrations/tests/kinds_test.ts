@@ -10,7 +10,7 @@ import {
   migrateUp,
   type Migration,
   pushSchema,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { modelsIn, sourceOf } from "../../testdata/round_trip.ts";
 
 const { DatabaseError, memory, table } = orm;

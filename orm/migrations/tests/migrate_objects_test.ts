@@ -27,7 +27,7 @@ import {
   type Migration,
   pushSchema,
   type Renames,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { cluster, serverTest, slowServerTest } from "../../postgres/_test_cluster.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 import released from "../../testdata/released_migrations.json" with { type: "json" };

@@ -30,7 +30,7 @@ import {
   modelSource,
   pushSchema,
   type SchemaDescription,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { fingerprint } from "../schema/introspect.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 

@@ -35,7 +35,7 @@ import {
   modelSource,
   readMigrations,
   writeMigration,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { fingerprint } from "../schema/introspect.ts";
 import { migrateAndDie } from "../../testdata/migrate_victim.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";

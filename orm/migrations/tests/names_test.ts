@@ -2,7 +2,13 @@
 /** The names of migrations and of indexes. */
 import { assertEquals, assertRejects } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { generateMigration, introspect, mergeMigrations, migrateUp, pushSchema } from "../mod.ts";
+import {
+  generateMigration,
+  introspect,
+  mergeMigrations,
+  migrateUp,
+  pushSchema,
+} from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 
 postgresTest("Two long default names of indexes stay apart", async () => {

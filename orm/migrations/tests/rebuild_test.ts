@@ -20,7 +20,7 @@ import {
   migrateUp,
   migrationStatus,
   pushSchema,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { migrateAndDie } from "../../testdata/migrate_victim.ts";
 
 const ROWS = IS_SOAK ? 1_000_000 : 2_000;

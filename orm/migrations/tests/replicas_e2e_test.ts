@@ -4,7 +4,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { open, sql } from "../../mod.ts";
-import { migrateUp } from "../mod.ts";
+import { migrateUp } from "../../migrations.ts";
 import { directAndPooledTest, pooledTest } from "../../postgres/_test_pooled.ts";
 
 const MIGRATIONS = Object.entries({
@@ -79,7 +79,7 @@ directAndPooledTest("A replica waits for another's index, and says so", async (u
 directAndPooledTest("The lock ends with a replica that is killed", async (url, directUrl) => {
   await using db = open(directUrl);
   const source = `import { open } from "${import.meta.resolve("../../mod.ts")}";
-    import { migrateUp } from "${import.meta.resolve("../mod.ts")}";
+    import { migrateUp } from "${import.meta.resolve("../../migrations.ts")}";
     await migrateUp(open("${url}"), [{ name: "0001_a", up: "SELECT pg_sleep(900);", down: "" }]);`;
   const child = new Deno.Command(Deno.execPath(), { args: ["eval", ...STD_FLAGS, source] }).spawn();
   await untilRunning(db, "SELECT pg_sleep");

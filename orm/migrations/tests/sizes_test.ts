@@ -1,7 +1,13 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { checkSchema, generateMigration, migrateDown, migrateUp, pushSchema } from "../mod.ts";
+import {
+  checkSchema,
+  generateMigration,
+  migrateDown,
+  migrateUp,
+  pushSchema,
+} from "../../migrations.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 import { sourceOf } from "../../testdata/round_trip.ts";
 

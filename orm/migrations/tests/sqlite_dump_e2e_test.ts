@@ -4,7 +4,13 @@ import { isInstalled } from "../../../_internal/testing/programs.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import * as orm from "../../mod.ts";
-import { describeModels, diffSchemas, introspect, migrateUp, migrationText } from "../mod.ts";
+import {
+  describeModels,
+  diffSchemas,
+  introspect,
+  migrateUp,
+  migrationText,
+} from "../../migrations.ts";
 import { identifier, raw, sql, table, text } from "../../mod.ts";
 import { fillModels, randomModels } from "../../testdata/random_models.ts";
 

@@ -2,7 +2,7 @@
 /** Definitions with a factor, after a first migration whose SQL has the factor in the stored unit. */
 import { assertEquals } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { generateMigration } from "../mod.ts";
+import { generateMigration } from "../../migrations.ts";
 import { MODELS_WITH_FACTORS } from "../../testdata/models_with_factors.ts";
 import FIRST_MIGRATIONS from "../../testdata/models_with_factors.json" with { type: "json" };
 

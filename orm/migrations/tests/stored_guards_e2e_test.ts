@@ -5,7 +5,7 @@ import { fromFileUrl } from "@std/path";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { open, raw } from "../../mod.ts";
-import { migrateDown, migrateUp, writeMigration } from "../mod.ts";
+import { migrateDown, migrateUp, writeMigration } from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import STORED from "../../testdata/guarded_migrations.json" with { type: "json" };
 

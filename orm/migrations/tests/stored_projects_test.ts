@@ -19,7 +19,7 @@ import {
   migrateUp,
   readMigrations,
   writeMigration,
-} from "../mod.ts";
+} from "../../migrations.ts";
 
 const FIXTURES = {
   folder: new URL("../../testdata/folders/sqlite_projects/", import.meta.url),

@@ -22,7 +22,7 @@ import {
   migrationStatus,
   readMigrations,
   writeMigration,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { cluster, findPrograms, postgresTest } from "../../postgres/_test_cluster.ts";
 
 const RULES = {

@@ -2,7 +2,7 @@
 /** Migrations beside a table whose name starts with an underscore. */
 import { assertEquals } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { generateMigration, migrateUp } from "../mod.ts";
+import { generateMigration, migrateUp } from "../../migrations.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 
 const jobsOf = (more = {}) =>

@@ -12,7 +12,7 @@ import {
   type Migration,
   pushSchema,
   type Renames,
-} from "../mod.ts";
+} from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { databaseTest } from "../../testdata/databases.ts";
 

@@ -1,6 +1,6 @@
 /** The models of a case, and the changes that a case draws from. */
 import type * as orm from "../../mod.ts";
-import type { Renames } from "../../migrations/mod.ts";
+import type { Renames } from "../../migrations.ts";
 import type { Guard } from "./_test_guards.ts";
 
 /** The exports of the ORM. */

@@ -12,7 +12,7 @@ import {
   type Migration,
   pushSchema,
   type Renames,
-} from "../../migrations/mod.ts";
+} from "../../migrations.ts";
 import { cluster } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 import { differences, type Facts, readCatalogs, readRows, ROW_READER } from "./_test_catalog.ts";

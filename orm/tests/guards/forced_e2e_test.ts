@@ -1,7 +1,7 @@
 /** Checks migrations by an owner from whom forced row-level security hides the rows. */
 import { assertEquals } from "@std/assert";
 import { integer, open, table } from "../../mod.ts";
-import { generateMigration, migrateDown, migrateUp } from "../../migrations/mod.ts";
+import { generateMigration, migrateDown, migrateUp } from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 

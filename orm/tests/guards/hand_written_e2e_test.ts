@@ -10,7 +10,7 @@ import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import * as orm from "../../mod.ts";
-import { generateMigration, introspect, migrateUp, type Migration } from "../../migrations/mod.ts";
+import { generateMigration, introspect, migrateUp, type Migration } from "../../migrations.ts";
 import { postgresTest } from "../../postgres/_test_cluster.ts";
 import { ownedDatabase } from "./_test_owner.ts";
 

@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";
 import { matchesSetting, open, policy, table, varchar, view } from "../../mod.ts";
-import { generateMigration, migrateUp } from "../../migrations/mod.ts";
+import { generateMigration, migrateUp } from "../../migrations.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 

@@ -1,7 +1,7 @@
 /** Migrations by an owner who is not a superuser: the rows that they see, views and grants. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../../mod.ts";
-import { pushSchema } from "../../migrations/mod.ts";
+import { pushSchema } from "../../migrations.ts";
 import {
   type Database,
   DatabaseError,
@@ -21,7 +21,7 @@ import {
   migrateDown,
   migrateUp,
   type Migration,
-} from "../../migrations/mod.ts";
+} from "../../migrations.ts";
 import { postgresTest } from "../../postgres/_test_cluster.ts";
 import { EngineDriver, openEngine } from "../../postgres/engine_driver.ts";
 import { ownedDatabase } from "./_test_owner.ts";

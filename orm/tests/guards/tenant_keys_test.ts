@@ -10,7 +10,7 @@ import {
   migrateUp,
   modelSource,
   pushSchema,
-} from "../../migrations/mod.ts";
+} from "../../migrations.ts";
 import { DatabaseError, integer, open, policy, sql, table, text } from "../../mod.ts";
 import { cluster, postgresTest, serverTest } from "../../postgres/_test_cluster.ts";
 import { postgresDialect } from "../../postgres/postgres_dialect.ts";

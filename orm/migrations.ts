@@ -25,7 +25,7 @@ export {
   mergeMigrations,
   type MigrationBranches,
   type MigrationConflict,
-} from "./merge/branches.ts";
+} from "./migrations/merge/branches.ts";
 export {
   checkSchema,
   describeMigrations,
@@ -33,28 +33,28 @@ export {
   diffSchemas,
   introspect,
   type IntrospectOptions,
-} from "./schema/introspect.ts";
-export { modelSource, type ModelSourceOptions } from "./schema/model_source.ts";
-export { adoptDatabase, type AdoptOptions } from "./apply/adopt.ts";
-export { generateMigration } from "./generate/generate.ts";
-export { pushSchema } from "./apply/push.ts";
+} from "./migrations/schema/introspect.ts";
+export { modelSource, type ModelSourceOptions } from "./migrations/schema/model_source.ts";
+export { adoptDatabase, type AdoptOptions } from "./migrations/apply/adopt.ts";
+export { generateMigration } from "./migrations/generate/generate.ts";
+export { pushSchema } from "./migrations/apply/push.ts";
 export type {
   GenerateOptions,
   MigrateDownOptions,
   MigrateOptions,
   MigrateUpOptions,
   TrialOptions,
-} from "./options.ts";
+} from "./migrations/options.ts";
 export {
   migrateDown,
   migrateUp,
   migrateUpWithoutEngine,
   type MigrationStatus,
   migrationStatus,
-} from "./apply/migrate.ts";
-export type { Migration } from "./migration.ts";
-export { migrationText } from "./schema_diff.ts";
-export { readMigrations, writeMigration } from "./migration_files.ts";
+} from "./migrations/apply/migrate.ts";
+export type { Migration } from "./migrations/migration.ts";
+export { migrationText } from "./migrations/schema_diff.ts";
+export { readMigrations, writeMigration } from "./migrations/migration_files.ts";
 export type {
   ColumnDescription,
   ConstraintDescription,
@@ -65,4 +65,4 @@ export type {
   SchemaDescription,
   SchemaDiff,
   TableDescription,
-} from "../ddl/schema_description.ts";
+} from "./ddl/schema_description.ts";
