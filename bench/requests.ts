@@ -40,7 +40,7 @@ async function measure(command: string[], work: Work): Promise<number[]> {
   await pool.script(TABLES);
   await using program = new Program(installed.folder, command);
   await check(program, work);
-  return await program.warmCosts(work, database);
+  return await program.measureCosts(work, database);
 }
 
 const { path, rounds } = readArguments("Name the tarball that `deno task pack` has built");
@@ -60,7 +60,7 @@ for (const { runtime, command, peer } of runtimes) {
   const rows = [[runtime, "groundwork", peer, "ratio"]];
   for (const [name, work] of Object.entries(WORKS)) {
     const results = await inRounds(rounds, commands, (command) => measure(command, work));
-    for (const [at, label] of [`${name}, µs`, "  in PostgreSQL"].entries()) {
+    for (const [at, label] of [`${name}, cold, µs`, "  warm", "  in PostgreSQL"].entries()) {
       const costs = results.map((result) => result[at]!);
       const ratio = (costs[1]! / costs[0]!).toFixed(2);
       rows.push([label, ...costs.map((cost) => cost.toFixed(0)), ratio]);

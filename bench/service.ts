@@ -28,13 +28,15 @@ const FEED = { name: "The feed", path: "/feed", headers };
 const WRITE = { name: "A write", path: "/comments", headers, body: '{"postId":%d,"body":"Hi"}' };
 const WORKS = [ROW, FEED, WRITE];
 const COSTS = [
-  ...WORKS.flatMap(({ name }) => [`${name}, µs`, `${name} in PostgreSQL, µs`]),
+  ...WORKS.flatMap(({ name }) =>
+    [", cold", ", warm", " in PostgreSQL"].map((where) => `${name}${where}, µs`)
+  ),
   "The first response, ms",
   "Peak memory, MB",
 ];
 
 interface Measurement {
-  /** In the server, and in PostgreSQL. */
+  /** In the cold server, in the warm one, and in PostgreSQL. */
   costs: number[];
   startMs: number;
   peakMegabytes: number;
@@ -63,7 +65,7 @@ async function measureWork(command: string[], work: Work): Promise<Measurement> 
   const startMs = program.cpuMicroseconds / 1_000;
 
   await check(program);
-  const costs = await program.warmCosts(work, database);
+  const costs = await program.measureCosts(work, database);
   return { costs, startMs, peakMegabytes: program.peakMegabytes };
 }
 

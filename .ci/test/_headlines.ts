@@ -8,6 +8,8 @@ export interface Row {
   peer?: string;
   peerValue?: number;
   ratio?: number;
+  /** The ratio of the first calls, or of a load's first round. */
+  coldRatio?: number | undefined;
 }
 
 export interface Headline {
@@ -198,8 +200,9 @@ export function describeHeadline(headline: Headline, rows: readonly Row[]): stri
   if (measured.length === 0) return [system, work, "not measured", ""];
 
   const ratios = peers.map((peer) => {
-    const ratio = measured.find((row) => row.peer === peer)?.ratio;
-    return `${peer} ${ratio?.toFixed(2) ?? "not measured"}`;
+    const { ratio, coldRatio } = measured.find((row) => row.peer === peer) ?? {};
+    const cold = coldRatio === undefined ? "" : ` (cold ${coldRatio.toFixed(2)})`;
+    return `${peer} ${ratio?.toFixed(2) ?? "not measured"}${cold}`;
   });
   return [system, work, figureOf(headline, measured[0]!), ratios.join(", ")];
 }

@@ -94,10 +94,7 @@ function format(value: number): string {
   return value >= 100 ? value.toFixed(0) : value.toPrecision(3);
 }
 
-/** A row, with the ratio of its first calls. */
-type TimedRow = Row & { coldRatio?: number | undefined };
-
-function print(rows: TimedRow[]): void {
+function print(rows: Row[]): void {
   const table = [
     ["benchmark", "peer", "groundwork", "peer's", "unit", "cold ratio", "ratio"],
     ...rows.map((row) => [
@@ -125,8 +122,8 @@ function print(rows: TimedRow[]): void {
 }
 
 /** Adds the ratios of a file's first calls to its times. */
-async function addColdRatios(file: string, rows: Row[]): Promise<TimedRow[]> {
-  const cold = readBenches(await run(["run", "-A", ...std, "bench/_cold.ts", file]));
+async function addColdRatios(file: string, rows: Row[], only?: string): Promise<Row[]> {
+  const cold = readBenches(await run(["run", "-A", ...std, "bench/_cold.ts", file], only));
   return rows.map((row) => {
     const first = cold.find(({ group, peer }) => group === row.group && peer === row.peer);
     return { ...row, coldRatio: row.unit === "ns" ? first?.ratio : undefined };
@@ -150,7 +147,10 @@ async function summarize(kind: string, headlines: readonly Headline[]): Promise<
         : ["bench", "-A", "--no-check", "--json", ...std, file],
       headline.group,
     );
-    table.push(describeHeadline(headline, (isProgram ? readLoad : readBenches)(output)));
+    const rows = isProgram
+      ? readLoad(output)
+      : await addColdRatios(file, readBenches(output), headline.group);
+    table.push(describeHeadline(headline, rows));
     const seconds = Math.round((performance.now() - startMs) / 1_000);
     console.error(`${table.at(-1)!.join(", ")} (${seconds} s)`);
   }
@@ -177,7 +177,7 @@ if (files.length === 0) {
   Deno.exit(1);
 }
 if (!findSuites(files, Deno.args)) Deno.exit(1);
-const rows: TimedRow[] = [];
+const rows: Row[] = [];
 for (const file of files) {
   const output = await run(
     load

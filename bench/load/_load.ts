@@ -98,6 +98,8 @@ export function printRow(
   peer: string,
   peerValue: number,
   unit = "requests/s",
+  coldRatio?: number,
 ): void {
-  console.log(JSON.stringify({ group, ours, peer, peerValue, ratio: ours / peerValue, unit }));
+  const ratio = ours / peerValue;
+  console.log(JSON.stringify({ group, ours, peer, peerValue, ratio, coldRatio, unit }));
 }

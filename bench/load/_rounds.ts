@@ -11,8 +11,22 @@ async function cpuSeconds(pid: number): Promise<number> {
   return (Number(user) + Number(system)) / 100;
 }
 
+/** Operations in a second, and in a second of the subject's CPU time. */
+type Rates = Record<"s" | "CPU-s", number>;
+
+async function measureRates(
+  { port, pid }: Subject,
+  load: (port: number) => Promise<number>,
+): Promise<Rates> {
+  const [cpuBefore, startMs] = [await cpuSeconds(pid), performance.now()];
+  const count = await load(port);
+  const seconds = (performance.now() - startMs) / 1_000;
+  return { "s": count / seconds, "CPU-s": count / (await cpuSeconds(pid) - cpuBefore) };
+}
+
 /**
  * Prints rows by the clock, and by each subject's own CPU time, which holds on a machine that is shared.
+ * An extra first round gives the cold ratio.
  *
  * @param load Loads a port, and returns how many operations succeeded.
  */
@@ -22,20 +36,16 @@ export async function compare(
   subjects: ReadonlyMap<string, Subject>,
   load: (port: number) => Promise<number>,
 ): Promise<void> {
-  const rounds: { "name": string; "s": number; "CPU-s": number }[] = [];
-  for (const { port } of subjects.values()) await load(port);
+  const cold = new Map<string, Rates>();
+  for (const [name, subject] of subjects) cold.set(name, await measureRates(subject, load));
+
+  const rounds: (Rates & { name: string })[] = [];
   for (let round = 0; round < ROUNDS; round++) {
-    for (const [name, { port, pid }] of subjects) {
-      const [cpuBefore, startMs] = [await cpuSeconds(pid), performance.now()];
-      const count = await load(port);
-      const seconds = (performance.now() - startMs) / 1_000;
-      rounds.push({
-        name,
-        "s": count / seconds,
-        "CPU-s": count / (await cpuSeconds(pid) - cpuBefore),
-      });
+    for (const [name, subject] of subjects) {
+      rounds.push({ name, ...await measureRates(subject, load) });
     }
   }
+
   for (const per of ["s", "CPU-s"] as const) {
     const median = (name: string) =>
       rounds.filter((each) => each.name === name).map((each) => each[per]).sort((a, b) =>
@@ -43,7 +53,8 @@ export async function compare(
       )[ROUNDS >> 1]!;
     for (const peer of subjects.keys()) {
       if (peer !== OURS && median(peer) > 0) {
-        printRow(group, median(OURS), peer, median(peer), `${unit}/${per}`);
+        const coldRatio = cold.get(OURS)![per] / cold.get(peer)![per];
+        printRow(group, median(OURS), peer, median(peer), `${unit}/${per}`, coldRatio);
       }
     }
   }

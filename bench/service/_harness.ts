@@ -145,13 +145,13 @@ export class Program implements AsyncDisposable {
     return (this.cpuMicroseconds - before) / count;
   }
 
-  /** Warms up, and returns a request's microseconds of CPU time here and in the database. */
-  async warmCosts(work: Work, database: { cpuSeconds(): number }): Promise<number[]> {
-    await this.load(work, WARM_UP_REQUESTS);
+  /** Returns a request's microseconds of CPU time: here at first, here once warm, and in the database. */
+  async measureCosts(work: Work, database: { cpuSeconds(): number }): Promise<number[]> {
+    const cold = await this.load(work, WARM_UP_REQUESTS);
 
     const beforeSeconds = database.cpuSeconds();
     const cost = await this.load(work, MEASURED_REQUESTS);
-    return [cost, (database.cpuSeconds() - beforeSeconds) * 1e6 / MEASURED_REQUESTS];
+    return [cold, cost, (database.cpuSeconds() - beforeSeconds) * 1e6 / MEASURED_REQUESTS];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -27,17 +27,18 @@ async function measure(name: string, middleware: string): Promise<number[]> {
   const cookie = login.headers.get("set-cookie")?.split(";")[0] ?? "theme=dark";
 
   const work = { path: "/", headers: { ...headers, cookie, "accept-encoding": "gzip" } };
-  await program.load(work, WARM_UP_REQUESTS);
-  return [await program.load(work, MEASURED_REQUESTS)];
+  const cold = await program.load(work, WARM_UP_REQUESTS);
+  return [cold, await program.load(work, MEASURED_REQUESTS)];
 }
 
 const { path, rounds } = readArguments("Name the tarball that `deno task pack` has built");
 using installed = await install(path);
 
-const rows = [["µs", ...PROGRAMS, "fastify / ours"]];
+const rows = [["µs", ...PROGRAMS, "fastify / ours", "the same, cold"]];
 for (const middleware of MIDDLEWARE) {
   const results = await inRounds(rounds, PROGRAMS, (name) => measure(name, middleware));
-  const [ours, theirs] = results.flat() as [number, number];
-  rows.push([middleware, ours.toFixed(0), theirs.toFixed(0), (theirs / ours).toFixed(2)]);
+  const [oursCold, ours, theirsCold, theirs] = results.flat() as [number, number, number, number];
+  const ratios = [theirs / ours, theirsCold / oursCold].map((ratio) => ratio.toFixed(2));
+  rows.push([middleware, ours.toFixed(0), theirs.toFixed(0), ...ratios]);
 }
 console.log(formatTable(rows));

@@ -10,7 +10,8 @@ import { PostgresPool } from "../../orm/postgres/mod.ts";
 import { inRounds, Program, readArguments, type Work } from "../service/_harness.ts";
 import { startPostgres } from "../servers/postgres/servers.ts";
 
-const COSTS = ["An article", "20 articles", "A new comment"];
+const WORKS = ["An article", "20 articles", "A new comment"];
+const COSTS = [...WORKS.map((name) => `${name}, cold`), ...WORKS];
 const ARTICLES = 20;
 const REQUESTS = 1_000;
 
@@ -41,10 +42,8 @@ async function measure(clone: string): Promise<number[]> {
   await using program = new Program(clone, [...deno, "web/examples/realworld.ts", url]);
 
   const works = await fill(program);
-  for (const work of works) await program.load(work, REQUESTS);
-
   const costs: number[] = [];
-  for (const work of works) costs.push(await program.load(work, REQUESTS));
+  for (const work of [...works, ...works]) costs.push(await program.load(work, REQUESTS));
   return costs;
 }
 
