@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { runPaced, type Steps } from "./history/steps.ts";
+import { concatInSteps, runPaced } from "./history/steps.ts";
 import { throwIfDenial } from "../_internal/permissions.ts";
 import { currentBranch, throwIfDamaged } from "./revision.ts";
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
@@ -210,21 +210,18 @@ function failure({ code, out, err, error }: Outcome, reason?: GitErrorReason): G
   );
 }
 
-function outputOf(outcome: Outcome): ByteString {
-  if (outcome.code !== 0) throw failure(outcome);
-  return outcome.out;
+/** An outcome whose `out` is set only after a failure, since an archive is too large to join at once. */
+interface PiecedOutcome extends Outcome {
+  pieces: Uint8Array[];
 }
 
-const CONVERTED_BYTES_PER_STEP = 1 << 16;
+function outputOf(outcome: PiecedOutcome): Uint8Array[] {
+  if (outcome.code !== 0) throw failure(outcome);
+  return outcome.pieces;
+}
 
-/** `fromByteString()` for an output as large as an archive. */
-function* toBytesInSteps(text: ByteString): Steps<Uint8Array> {
-  const bytes = new Uint8Array(text.length);
-  for (let at = 0; at < text.length; at += CONVERTED_BYTES_PER_STEP) {
-    bytes.set(fromByteString(text.slice(at, at + CONVERTED_BYTES_PER_STEP)), at);
-    yield;
-  }
-  return bytes;
+function joinPieces(pieces: readonly Uint8Array[]): ByteString {
+  return pieces.map((piece) => toByteString(piece)).join("");
 }
 
 /** The commands that read files' contents and change nothing, so that they are safe to repeat. */
@@ -525,7 +522,7 @@ export class Git {
     const bytes = typeof input === "string"
       ? new TextEncoder().encode(input)
       : new Uint8Array(input);
-    return decodeText(await this.#output(args, bytes));
+    return decodeText(joinPieces(await this.#output(args, bytes)));
   }
 
   /** Runs any command, such as `["archive", "HEAD"]`, with bytes as its input and output. */
@@ -535,13 +532,13 @@ export class Git {
   ): Promise<Uint8Array> {
     checkCall("runBytes", arguments);
     const output = await this.#output(args, new Uint8Array(input));
-    return await runPaced(toBytesInSteps(output), undefined);
+    return await runPaced(concatInSteps(output), undefined);
   }
 
   async #output(
     args: readonly string[],
     input: Uint8Array = new Uint8Array(),
-  ): Promise<ByteString> {
+  ): Promise<Uint8Array[]> {
     args = [...args];
     const kind = QUERIES.has(args[0]!) ? "read" : "write";
     const outcome = READERS.has(args[0]!)
@@ -555,16 +552,23 @@ export class Git {
   }
 
   /** Runs a command. With a context, it leaves the missing objects of a partial clone to that. */
-  async #command(args: readonly string[], input: Uint8Array, context?: Context): Promise<Outcome> {
-    const outcome = await runCommand(args.map((word) => encodeText(String(word))), {
+  async #command(
+    args: readonly string[],
+    input: Uint8Array,
+    context?: Context,
+  ): Promise<PiecedOutcome> {
+    const pieces: Uint8Array[] = [];
+    const ended = await runCommand(args.map((word) => encodeText(String(word))), {
       cwd: this.directory,
       env: environmentWith(),
       input,
+      out: (data) => void pieces.push(new Uint8Array(data)),
       beforeLazyFetch: context?.beforeLazyFetch,
     });
-    if (outcome.error instanceof MissingObjects) throw outcome.error;
-    if (outcome.code === 0) return outcome;
+    if (ended.error instanceof MissingObjects) throw ended.error;
+    if (ended.code === 0) return { ...ended, pieces };
 
+    const outcome = { ...ended, out: joinPieces(pieces), pieces };
     const failed = failure(outcome);
     const error = blameDamage(failed, this.directory, args.map(String), input);
     return error === failed ? outcome : { ...outcome, error };
@@ -1098,7 +1102,7 @@ export class Git {
 
   async #patch(context: Context, request: GitDiffOptions, flags: string[]): Promise<ByteString> {
     const args = ["diff", ...flags, ...diffArguments(context, request)];
-    return outputOf(await this.#command(args, new Uint8Array(), context));
+    return joinPieces(outputOf(await this.#command(args, new Uint8Array(), context)));
   }
 
   /** Returns the patch of {@linkcode Git.diff} as bytes, with a file's lines in its own encoding. */

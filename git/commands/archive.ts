@@ -11,7 +11,7 @@ import { isExecutable, runProgram, shellCommand } from "../system/program.ts";
 import { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "../archive.ts";
 import type { Attributes } from "../worktree/attributes.ts";
 import { currentTime } from "../text/date.ts";
-import { Pacer, runPaced, type Steps } from "../history/steps.ts";
+import { concatInSteps, Pacer, runPaced, type Steps } from "../history/steps.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -263,7 +263,8 @@ async function printInFormat(
   await runPaced(passOn(parts, (part) => isFinal ? cli.out(part) : tar.push(part)), undefined);
   if (isFinal) return;
 
-  const input = concat(tar), { level } = options;
+  const input = await runPaced(concatInSteps(tar), undefined);
+  const { level } = options;
   const command = cli.config.get(`tar.${format}.command`);
   if (command !== undefined && command !== "git archive gzip") {
     const { code, stdout } = runProgram(
@@ -289,7 +290,7 @@ async function gzipPaced(input: Uint8Array, level: number): Promise<Uint8Array> 
   }
 
   gzip.end();
-  return concat(await output);
+  return await runPaced(concatInSteps(await output), undefined);
 }
 
 /** Files from outside the tree; each has the last prefix that was given before it. */

@@ -57,3 +57,15 @@ export async function runPaced<Result>(
     signal?.throwIfAborted();
   }
 }
+
+/** Joins pieces of bytes, one in each step. */
+export function* concatInSteps(pieces: readonly Uint8Array[]): Steps<Uint8Array> {
+  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const piece of pieces) {
+    bytes.set(piece, at);
+    at += piece.length;
+    yield;
+  }
+  return bytes;
+}

@@ -44,25 +44,17 @@ export function formatPackIndex(
   algorithm: HashAlgorithm,
   largeFrom: number = 0x7fffffff,
 ): Uint8Array {
-  const sorted = [...entries].sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0));
-  const out = new ByteWriter(1100 + sorted.length * (algorithm.rawSize + 8));
-  out.append(new Uint8Array([0xff, 0x74, 0x4f, 0x63, 0, 0, 0, 2]));
-  writeFanout(out, sorted);
-  for (const entry of sorted) out.hex(entry.id);
-  for (const entry of sorted) out.u32(entry.crc);
-  const large: number[] = [];
-  for (const entry of sorted) {
-    if (entry.offset > largeFrom) {
-      out.u32(0x80000000 + large.length);
-      large.push(entry.offset);
-    } else out.u32(entry.offset);
-  }
-  for (const offset of large) {
-    out.u32(Math.floor(offset / 2 ** 32));
-    out.u32(offset >>> 0);
-  }
-  out.append(packChecksum);
-  return seal(out, algorithm);
+  const ids = new ByteWriter(entries.length * algorithm.rawSize);
+  const offsets = new Float64Array(entries.length);
+  const crcs = new Uint32Array(entries.length);
+  entries.forEach(({ id, offset, crc }, at) => {
+    ids.hex(id);
+    offsets[at] = offset;
+    crcs[at] = crc;
+  });
+
+  const columns = { rawIds: ids.view(), offsets, crcs };
+  return formatPackIndexColumns(columns, packChecksum, algorithm, largeFrom);
 }
 
 /** The contents of a pack index, as columns: raw ids, offsets and CRCs. */

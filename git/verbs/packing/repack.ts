@@ -72,7 +72,7 @@ function* spillOrphans(
   spared: number,
 ): Steps<void> {
   const { objects } = context.repo;
-  const lastSeen = newestCopies(going, reachable);
+  const lastSeen = yield* newestCopies(going, reachable);
   const staying = objects.holdPacks().filter((pack) => !going.includes(pack));
   const survives = (id: ObjectId) =>
     staying.some((pack) => pack.find(id) >= 0) || objects.loosePath(id) !== undefined;
@@ -92,15 +92,16 @@ function* spillOrphans(
 }
 
 /** For each object of some packs, the time of the newest pack that has it (seconds). */
-function newestCopies(
+function* newestCopies(
   packs: readonly Pack[],
   except: ReadonlySet<ObjectId>,
-): Map<ObjectId, number> {
+): Steps<Map<ObjectId, number>> {
   const times = new Map<ObjectId, number>();
   for (const { index, modified } of packs) {
     for (let at = 0; at < index.count; at++) {
       const id = index.id(at);
       if (!except.has(id)) times.set(id, Math.max(times.get(id) ?? 0, modified / 1000));
+      yield;
     }
   }
   return times;
