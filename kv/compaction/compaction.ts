@@ -204,6 +204,8 @@ export class CompactionJob {
   readonly #below: readonly LevelSweep[] | undefined;
   /** The value of `#bytesBelow()` at the first key of the open table. */
   #bytesBelowAtOpen = 0;
+  /** The inputs that are not at their first entry yet. */
+  readonly #unpositioned: Cursor[];
   /** The greatest sequence number seen. */
   newest = 0;
   entriesOut = 0;
@@ -217,12 +219,19 @@ export class CompactionJob {
     this.name = name;
     this.#below = plan.deeper?.map((extents) => new LevelSweep(extents));
     this.merge = new Merge(cursors);
-    try {
-      this.merge.first();
-    } catch (error) {
-      this.merge.close();
-      throw error;
+    this.#unpositioned = cursors.toReversed();
+  }
+
+  /** Reads the inputs' first entries, for about this many bytes; whether the merge can begin. */
+  #position(bytes: number): boolean {
+    for (let left = bytes; this.#unpositioned.length > 0;) {
+      if (left <= 0) return false;
+      const cursor = this.#unpositioned.pop()!;
+      cursor.first();
+      if (cursor.valid && cursor.live) left -= cursor.valueLength;
     }
+    this.merge.rebuild(1);
+    return true;
   }
 
   /** Whether a level below may hold an older version of the current key. */
@@ -252,6 +261,8 @@ export class CompactionJob {
 
   /** Works on about this many bytes of input; whether it is done. */
   step(bytes: number): boolean {
+    if (this.#unpositioned.length > 0 && !this.#position(bytes)) return false;
+
     const { merge, plan } = this;
     const endBytes = this.mergedBytes + bytes;
     for (;;) {

@@ -1,4 +1,4 @@
-import { assert, assertLessOrEqual } from "@std/assert";
+import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { immediate } from "../../_internal/time.ts";
 import { CompactionJob } from "../compaction/compaction.ts";
@@ -81,4 +81,18 @@ Deno.test("A put of a large value leaves most of its share of compaction to late
   }
   assert(merged > 40, "too little was compacted");
   assertLessOrEqual(mostValues, 1);
+});
+
+Deno.test("`CompactionJob.step()` positions its inputs in turns if their values are large", () => {
+  let positioned = 0;
+  const cursors = Array.from({ length: 3 }, () => ({
+    valid: true,
+    live: true,
+    valueLength: 300_000,
+    first: () => void positioned++,
+  }));
+
+  const job = new CompactionJob({}, cursors, {}, "a test");
+  assertEquals(job.step(65_536), false);
+  assertEquals(positioned, 1);
 });
