@@ -336,9 +336,11 @@ export abstract class CallRunner {
       if (error instanceof Promise) error.catch(() => {});
       if (error === undefined || error instanceof Promise) return UNDESCRIBED;
 
-      const data = describeThrown(error, errorFields);
+      const isPrivate = mapped === thrown && !isPublicError(error);
+      // Like its message, a private error's properties may hold a key or a path.
+      const data = describeThrown(error, isPrivate && errorFields === true ? [] : errorFields);
       if (call.started && error instanceof RpcError && !error.notStarted) data.fromMethod = true;
-      if (mapped === thrown && !isPublicError(error)) {
+      if (isPrivate) {
         data.message = UNDESCRIBED.message;
         this.host.reportHidden(`${place} failed`, thrown);
       }

@@ -88,15 +88,27 @@ Deno.test("a message that is not public stays on the server, and the rest arrive
     },
   ];
   for (const { name, thrown, result } of cases) {
-    for (const errorFields of [["status"], true]) {
-      const logged = [];
-      const log = ({ error }) => error && logged.push(error);
-      for (const error of await received(thrown, { log, errorFields })) {
-        assertEquals(error.message, "The call failed", name);
-        for (const key of Object.keys(result)) assertEquals(error[key], result[key], name);
-        assertFalse(inspect(error).includes(SECRET), name);
-      }
-      assertEquals(logged, [thrown, thrown], name);
+    const logged = [];
+    const log = ({ error }) => error && logged.push(error);
+    for (const error of await received(thrown, { log })) {
+      assertEquals(error.message, "The call failed", name);
+      for (const key of Object.keys(result)) assertEquals(error[key], result[key], name);
+      assertFalse(inspect(error).includes(SECRET), name);
+    }
+    assertEquals(logged, [thrown, thrown], name);
+  }
+});
+
+Deno.test("`errorFields: true` sends the properties of public errors only", async () => {
+  const fields = { code: "ENOENT", path: "/etc/app.key" };
+  const cases = [
+    { name: "the system's error", thrown: failure(fields), path: undefined },
+    { name: "a public error", thrown: failure({ ...fields, expose: true }), path: fields.path },
+    { name: "a new error", thrown: failure(), mapError: () => failure(fields), path: fields.path },
+  ];
+  for (const { name, thrown, mapError, path } of cases) {
+    for (const error of await received(thrown, { errorFields: true, mapError })) {
+      assertEquals({ code: error.code, path: error.path }, { code: "ENOENT", path }, name);
     }
   }
 });

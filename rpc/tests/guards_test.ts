@@ -113,9 +113,10 @@ ifAllowed.test("`BalancedClient` does not count what a method throws against its
   assertEquals(await client.call("Shop.ping"), "pong");
 });
 
-Deno.test("An error keeps all its own properties with `errorFields: true`", async () => {
+Deno.test("A public error keeps all its own properties with `errorFields: true`", async () => {
   const fail = () => {
-    throw Object.assign(new Error("No"), { status: 422, issues: [{ path: "a" }], retry: fail });
+    const fields = { status: 422, issues: [{ path: "a" }], retry: fail };
+    throw Object.assign(new Error("No"), { ...fields, expose: true });
   };
   await using server = new RpcServer({ services: { Form: { fail } }, errorFields: true });
   await using client = await RpcClient.connect(server);
