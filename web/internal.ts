@@ -17,5 +17,5 @@ export { Context, type ContextHost, type Middleware } from "./context.ts";
 export { parseCookies } from "./cookies.ts";
 export type { ConnectionInfo, Handler, QuicProtocol, UpgradedConnection } from "./handler.ts";
 export { HttpError } from "./http_error.ts";
-export { statusText } from "./response/status_text.ts";
+export { findStatusText, statusText } from "./response/status_text.ts";
 export { type MultipartPart, readMultipart } from "./multipart.ts";

@@ -1,6 +1,8 @@
 /** Typed facade of `@std/assert` over the plain JavaScript build on npm. */
 import * as npm from "npm:deno-std@1.4.0/assert/mod.js";
 
+// deno-lint-ignore no-explicit-any
+type Any = any;
 type Class<T> = abstract new (...args: never[]) => T;
 interface Throws<R, F> {
   (fn: () => F, message?: string): R extends Promise<unknown> ? Promise<unknown> : unknown;
@@ -12,9 +14,16 @@ interface Throws<R, F> {
   ): R extends Promise<unknown> ? Promise<E> : E;
 }
 
-export class AssertionError extends (npm.AssertionError as new (message: string) => Error) {}
+export type Falsy = false | 0 | 0n | "" | null | undefined;
+export type ArrayLikeArg<T> = ArrayLike<T> & object;
+export type AnyConstructor = new (...args: Any[]) => Any;
+export type GetConstructorType<T extends AnyConstructor> = InstanceType<T>;
+
+export type AssertionError = Error;
+export const AssertionError: new (message: string, options?: ErrorOptions) => AssertionError =
+  npm.AssertionError;
 export const assert: (condition: unknown, message?: string) => asserts condition = npm.assert;
-export const assertFalse: (condition: unknown, message?: string) => asserts condition is false =
+export const assertFalse: (condition: unknown, message?: string) => asserts condition is Falsy =
   npm.assertFalse;
 export const assertEquals: <T>(actual: T, expected: T, message?: string) => void = npm.assertEquals;
 export const assertNotEquals: <T>(actual: T, expected: T, message?: string) => void =
@@ -33,6 +42,11 @@ export const assertInstanceOf: <T>(
   expected: Class<T>,
   message?: string,
 ) => asserts actual is T = npm.assertInstanceOf;
+export const assertNotInstanceOf: <A, T>(
+  actual: A,
+  unexpected: Class<T>,
+  message?: string,
+) => asserts actual is Exclude<A, T> = npm.assertNotInstanceOf;
 export const assertIsError: <E extends Error = Error>(
   error: unknown,
   errorClass?: Class<E>,
@@ -51,7 +65,7 @@ export const assertArrayIncludes: <T>(
   message?: string,
 ) => void = npm.assertArrayIncludes;
 export const assertObjectMatch: (
-  actual: Record<PropertyKey, unknown>,
+  actual: Record<PropertyKey, Any>,
   expected: Record<PropertyKey, unknown>,
   message?: string,
 ) => void = npm.assertObjectMatch;
@@ -73,3 +87,4 @@ export const assertRejects: Throws<Promise<void>, PromiseLike<unknown>> = npm.as
 export const equal: (a: unknown, b: unknown) => boolean = npm.equal;
 export const fail: (message?: string) => never = npm.fail;
 export const unreachable: (reason?: string) => never = npm.unreachable;
+export const unimplemented: (message?: string) => never = npm.unimplemented;

@@ -1,8 +1,8 @@
-import { abortable } from "@std/async";
 import { Buffer } from "node:buffer";
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { PEM_TEXT, PEM_TEXTS } from "../../_internal/net/server_tls.ts";
+import { abortable } from "../../_internal/sync/abortable.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { HTTP1_FIELDS } from "../http2/fetch_fields.ts";
 import { makeHeaders, splitUrl } from "../http2/fetch_request.ts";

@@ -1,6 +1,5 @@
 /** The rules of RFC 9111 for one response in a shared cache. Pure: times are passed in. */
-import { STATUS_TEXT } from "@std/http/status";
-import { listOf } from "../internal.ts";
+import { findStatusText, listOf } from "../internal.ts";
 import { type Field, fieldValue } from "../http_client/internal.ts";
 import {
   cacheControl,
@@ -77,7 +76,7 @@ export class CachePolicy {
   /** Section 3. */
   #mayStore(request: readonly Field[], status: number): boolean {
     if (REQUEST_BOUND_STATUSES.includes(status) || this.#has("private")) return false;
-    if (this.#has("must-understand") ? !(status in STATUS_TEXT) : this.#has("no-store")) {
+    if (this.#has("must-understand") ? !findStatusText(status) : this.#has("no-store")) {
       return false;
     }
     if (cacheControl(request).has("no-store")) return false;

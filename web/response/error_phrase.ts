@@ -1,5 +1,5 @@
-/** The phrases that `@std/http` has for errors. Importing its tables would add 3 KB to every bundle. */
-const PHRASES: Readonly<Record<number, string>> = {
+/** The reason phrases of errors. They are apart from the others, since every bundle has them. */
+export const ERROR_PHRASES: Readonly<Record<number, string>> = {
   400: "Bad Request",
   401: "Unauthorized",
   402: "Payment Required",
@@ -44,5 +44,5 @@ const PHRASES: Readonly<Record<number, string>> = {
 
 /** Returns the usual text of a status from 400 to 599. */
 export function errorPhrase(status: number): string {
-  return PHRASES[status] ?? `Status ${status}`;
+  return ERROR_PHRASES[status] ?? `Status ${status}`;
 }

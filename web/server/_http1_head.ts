@@ -1,9 +1,9 @@
 /** The head of a response on an HTTP/1 connection, and how the end of its body is marked. */
 import { Buffer } from "node:buffer";
-import { STATUS_TEXT } from "@std/http/status";
 import type { RequestHead } from "./http1_parser.ts";
 import type { HeadMemo, Outgoing } from "./http1_response.ts";
 import { listOf } from "../request/headers.ts";
+import { findStatusText } from "../response/status_text.ts";
 
 /** How the end of a response's body is marked. */
 export const enum Framing {
@@ -31,7 +31,7 @@ export function statusLine(status: number, statusText: string): string {
   if (statusText !== "") return `HTTP/1.1 ${status} ${statusText}\r\n`;
   let line = statusLines.get(status);
   if (line === undefined) {
-    line = `HTTP/1.1 ${status} ${STATUS_TEXT[status as keyof typeof STATUS_TEXT] ?? ""}\r\n`;
+    line = `HTTP/1.1 ${status} ${findStatusText(status) ?? ""}\r\n`;
     statusLines.set(status, line);
   }
   return line;

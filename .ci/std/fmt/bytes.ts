@@ -1,7 +1,7 @@
 /** Typed facade of `@std/fmt/bytes` over the plain JavaScript build on npm. */
 import { format as npmFormat } from "npm:deno-std@1.4.0/fmt/bytes.js";
 
-interface FormatOptions {
+export interface FormatOptions {
   bits?: boolean;
   binary?: boolean;
   signed?: boolean;

@@ -10,12 +10,12 @@
  */
 import { Buffer } from "node:buffer";
 import { randomBytes, X509Certificate } from "node:crypto";
-import { abortable } from "@std/async";
 import { join } from "@std/path";
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import type { TlsCertificate } from "../../../_internal/net/server_tls.ts";
 import { pemCertificates } from "../../../_internal/pem.ts";
+import { abortable } from "../../../_internal/sync/abortable.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import type { KeyValue } from "../../../servers/etcd/client.ts";
 import { AcmeClient, AcmeError, type AcmeOptions } from "../../../web/http2/mod.ts";
