@@ -3,6 +3,8 @@
  * service for its price, stores the booking in PostgreSQL, and counts it in Redis, all in one trace.
  * Run as a program, it books a seat twice and prints the logs and traces. See docs/guides/example.md.
  *
+ * Usage: `deno task script cloud/examples/box_office.ts`
+ *
  * @module
  */
 import { RedisServer } from "../../servers/redis/mod.ts";

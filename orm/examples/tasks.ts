@@ -1,4 +1,3 @@
-#!/usr/bin/env -S deno run --allow-env --allow-read --allow-write
 /**
  * A task manager on the command line, with its tasks in a JSON file or in SQLite.
  *

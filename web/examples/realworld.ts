@@ -1,4 +1,3 @@
-#!/usr/bin/env -S deno run -A
 /**
  * The back end of RealWorld's blogging site (https://github.com/gothinkster/realworld), on SQLite or
  * PostgreSQL. The API is below `/api`; `/docs` and `/openapi.json` describe it.

@@ -1,4 +1,3 @@
-#!/usr/bin/env -S deno run --allow-net --allow-read --allow-write
 /**
  * A small shop: an API with sessions, validation, uploads, pages and live events, and a page that uses
  * it. Products and orders are in memory.

@@ -10,7 +10,7 @@ export const extname: (path: string | URL) => string = npm.extname;
 export const fromFileUrl: (url: string | URL) => string = npm.fromFileUrl;
 export const globToRegExp: (glob: string, options?: GlobOptions) => RegExp = npm.globToRegExp;
 export const isAbsolute: (path: string) => boolean = npm.isAbsolute;
-export const join: (path: string | URL, ...paths: string[]) => string = npm.join;
+export const join: (path?: string | URL, ...paths: string[]) => string = npm.join;
 export const normalize: (path: string | URL) => string = npm.normalize;
 export const parse: (path: string) => ParsedPath = npm.parse;
 export const relative: (from: string, to: string) => string = npm.relative;

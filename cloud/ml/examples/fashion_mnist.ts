@@ -2,7 +2,7 @@
  * Learns Fashion-MNIST (Zalando Research; 70,000 pictures of clothes in ten classes) from Debian's
  * `dataset-fashion-mnist`.
  *
- * Usage: deno task script cloud/ml/examples/fashion_mnist.ts [dense|convolutional] [FOLDER]
+ * Usage: `deno task script cloud/ml/examples/fashion_mnist.ts [dense|convolutional] [FOLDER]`
  *
  * @module
  */

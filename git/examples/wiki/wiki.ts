@@ -1,4 +1,3 @@
-#!/usr/bin/env -S deno run --allow-net --allow-read --allow-write
 /**
  * A wiki in a bare Git repository. People edit it in a browser, or clone `/git/wiki.git` and push.
  * Edits of one page are merged, and a conflict returns to the editor with markers.

@@ -1,4 +1,3 @@
-#!/usr/bin/env -S deno run --allow-net --allow-read --allow-write
 /**
  * A seat-booking service that is replicated with Raft.
  *

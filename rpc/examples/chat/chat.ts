@@ -1,4 +1,3 @@
-#!/usr/bin/env -S deno run --allow-net --allow-read --allow-env
 /**
  * A chat on the command line.
  *
