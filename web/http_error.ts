@@ -1,4 +1,4 @@
-import { errorPhrase } from "./response/error_phrase.ts";
+import { errorPhrase } from "./response/status_text.ts";
 import { HEADERS } from "./_options.ts";
 import { takeBody } from "../_internal/net/take_body.ts";
 import { checkOptions, type OptionRules } from "../_internal/options.ts";
