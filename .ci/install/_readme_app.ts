@@ -1,9 +1,16 @@
 /** Follows the README's application to a passing test, a migration and a job that has run. */
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { dirname, join } from "@std/path";
 import { delimiter } from "node:path";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { until } from "../../_internal/testing/until.ts";
+import { startPostgres } from "../../cloud/testing/postgres.ts";
 import { parse } from "../../parser/json/mod.ts";
 import { type Environment, findNode, NODE_VERSIONS, run } from "../_programs.ts";
 import { ROOT } from "../_project.ts";
@@ -60,18 +67,40 @@ async function useApplication(cwd: string, line: string, env: Environment, port:
   throw new Error(`${line} has ended before its job ran:\n${printed}`);
 }
 
-/** Runs the block of a page that makes the migration. Its last line starts the application. */
+/** Returns the first block of a page that makes the migration. Its last line starts the application. */
+function readCommands(page: string): string[] {
+  return findBlock(page, "migrate generate").replaceAll(/ +# .*/g, "").trim().split("\n");
+}
+
 async function follow(folder: string, page: string, alias: string, env: Environment) {
   const port = freePort();
   writeFiles(folder, alias, port);
 
-  const lines = findBlock(page, "migrate generate").replaceAll(/ +# .*/g, "").trim().split("\n");
+  const lines = readCommands(page);
   let printed = "";
   for (const line of lines.slice(0, -1)) printed += await run(folder, line.split(" "), env);
   assertMatch(printed, /\b1 passed\b|\bpass 1\b/);
   assertStringIncludes(printed, "applied 0001_guests");
 
   await useApplication(folder, lines.at(-1)!, env, port);
+}
+
+/** Moves the application that `follow()` has made to PostgreSQL, as Getting started says. */
+async function moveToPostgres(folder: string, env: Environment): Promise<void> {
+  await using server = await startPostgres();
+  const withUrl = (line: string) => line.replace('"$DATABASE_URL"', server.url).split(" ");
+  const lines = findBlock(GETTING_STARTED, "$DATABASE_URL").trim().split("\n");
+  await assertRejects(() => run(folder, withUrl(lines.at(-1)!), env), Error, "SQLite");
+
+  let printed = "";
+  for (const line of lines) printed += await run(folder, withUrl(line), env);
+  assertStringIncludes(printed, "applied 0001_guests");
+
+  const path = join(folder, "app.ts");
+  const port = freePort();
+  const code = Deno.readTextFileSync(path).replace(PORT, String(port));
+  writeFile(path, code.replace("sqlite:app.db", server.url));
+  await useApplication(folder, readCommands(README).at(-1)!, env, port);
 }
 
 function withProgram(path: string, env: Environment = {}): Environment {
@@ -97,6 +126,8 @@ export async function followBesideClone(parent: string, deno: string): Promise<v
 
   const withRedis = "deno task groundwork run redis --parallel -- deno test -A";
   assertMatch(await run(folder, withRedis.split(" "), withProgram(deno)), /\b1 passed\b/);
+
+  await moveToPostgres(folder, withProgram(deno));
 }
 
 /** Follows the README with `deno add` in place of the link. `env` leads Deno to the registry. */
