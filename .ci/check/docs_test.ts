@@ -2,20 +2,37 @@ import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { NAMES } from "../../cloud/command_table.ts";
 import { STD_README } from "../build/jsr_packages.ts";
-import { listFiles, readConfig, ROOT } from "../_project.ts";
+import { DENO_APP_FOLDER, listFiles, readConfig, ROOT } from "../_project.ts";
 
 const PAGES = listFiles().filter((path) => path.endsWith(".md"));
+const BOARD_GUIDE = "docs/guides/deno_app.md";
+/** A block of code, and the file that its first line names, if any. */
+const EXCERPT = /^```tsx? .*\n(?:\/\/ (?<file>\w+\.tsx?)\n)?(?<code>[^]*?)^```$/gm;
 
 Deno.test("every `deno task` that the documentation names is one", () => {
-  const { tasks } = JSON.parse(Deno.readTextFileSync(join(ROOT, "deno.json")));
   const unknown: string[] = [];
   for (const page of PAGES) {
+    const folder = page === BOARD_GUIDE ? DENO_APP_FOLDER : ".";
+    const { tasks } = JSON.parse(Deno.readTextFileSync(join(ROOT, folder, "deno.json")));
     const text = Deno.readTextFileSync(join(ROOT, page));
     for (const [, name] of text.matchAll(/(?:deno task|deno@[\d.]+ task) ([a-z][\w-]*)/g)) {
       if (!Object.hasOwn(tasks, name!)) unknown.push(`${page}: ${name}`);
     }
   }
   assertEquals(unknown, []);
+});
+
+Deno.test("each excerpt in the board's guide is in the file that it names", () => {
+  const withoutSpaces = (code: string) => code.replaceAll(/\s/g, "");
+  const excerpts = [...Deno.readTextFileSync(join(ROOT, BOARD_GUIDE)).matchAll(EXCERPT)];
+  assert(excerpts.length > 0);
+
+  for (const { groups } of excerpts) {
+    const { file, code } = groups!;
+    assert(file !== undefined, `This excerpt names no file:\n${code}`);
+    const source = Deno.readTextFileSync(join(ROOT, DENO_APP_FOLDER, file));
+    assert(withoutSpaces(source).includes(withoutSpaces(code!)), `${file} lacks:\n${code}`);
+  }
 });
 
 Deno.test("the list of programs has every command", () => {
