@@ -3,7 +3,6 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { join, toFileUrl } from "@std/path";
 import { checkPages, checkWorkers, EXAMPLES, withStack } from "./_installed.ts";
 import { run } from "../_programs.ts";
-import { checkDenoApp } from "./_deno_app.ts";
 import { checkJsxFromJsr } from "./_jsx_examples.ts";
 import { followFromJsr } from "./_readme_app.ts";
 import { checkReadmes } from "./_readmes.ts";
@@ -306,9 +305,8 @@ export async function fromJsr(folder: string): Promise<void> {
   await checkLateServers(project);
   await checkTestHelpers(project);
   await checkJsxFromJsr(folder, project.env);
-  await checkDenoApp(folder, project.env);
   await followFromJsr(folder, project.env);
-  console.log("ok     JSR: the examples of JSX, the Deno application, and that of the README");
+  console.log("ok     JSR: the examples of JSX, and that of the README");
   if (Deno.args.includes("--brief")) {
     return console.log("skipped the commands, paths and READMEs of JSR: --brief");
   }

@@ -3,11 +3,12 @@
  * git URL, as a clone that Deno imports, and from a stand-in for JSR. Runs an example a module on Deno and
  * on Node.js, and the stack with all its pages. With `--jsr` it installs only from that stand-in.
  * With `--clone` it only follows the README beside the clone, on this Deno and on the lowest version.
+ * With `--board` it only follows the board's guide beside the clone, and uses the board in Chromium.
  * With `--cores` it only weighs small programs, and runs the cores' cases on each runtime.
  * With `--all` it only tries the tarball with every package manager on every runtime, and prints a table.
  * With `--first-use` it only takes a new user's first steps, which work on every system.
  * With `--brief` it leaves out the git URL, which builds the package again, the other package managers, the clone on this Deno,
- * half of the settings of `tsc`, the cores on Node.js 22 and Bun, and all of JSR but the libraries, the test helpers, JSX and the Deno application.
+ * half of the settings of `tsc`, the cores on Node.js 22 and Bun, and all of JSR but the libraries, the test helpers and JSX.
  * `--tarball=FILE` names a tarball that has been packed already.
  */
 import { assertRejects, assertStringIncludes } from "@std/assert";
@@ -18,6 +19,7 @@ import { checkCores } from "../cores/runtimes.ts";
 import { checkImportWork, checkWeights } from "../cores/weights.ts";
 import { checkPages, checkWorkers, EXAMPLES, withStack } from "./_installed.ts";
 import { findDeno, findNode, NODE_VERSIONS, NPM, NPX, run } from "../_programs.ts";
+import { checkDenoApp } from "./_deno_app.ts";
 import { checkWithoutDocker } from "./_without_docker.ts";
 import { checkJsxFromNpm } from "./_jsx_examples.ts";
 import { checkMatrix } from "./_matrix.ts";
@@ -128,12 +130,14 @@ const FIRST_USE: Step = [
 const FROM_JSR: Step = ["from JSR's stand-in", fromJsr];
 const AS_CLONE: Step = ["as a clone", fromClone];
 const ON_LOWEST_DENO: Step = [`as a clone on Deno ${LOWEST_DENO_VERSION}`, onLowestDeno];
+const BOARD: Step = ["as a clone, for the board", checkDenoApp];
 const CORES: Step = ["for bundlers and other hosts", forOtherHosts];
 const BY_OTHERS: Step = ["by other package managers", byOtherManagers];
 
 function chooseSteps(): Step[] {
   if (Deno.args.includes("--jsr")) return [FROM_JSR];
   if (Deno.args.includes("--clone")) return [AS_CLONE, ON_LOWEST_DENO];
+  if (Deno.args.includes("--board")) return [BOARD];
   if (Deno.args.includes("--first-use")) return [FIRST_USE];
   if (Deno.args.includes("--cores")) return [CORES];
   if (Deno.args.includes("--all")) return [BY_OTHERS];
@@ -152,6 +156,7 @@ function chooseSteps(): Step[] {
     CORES,
     ...isBrief ? [] : longSteps,
     ON_LOWEST_DENO,
+    BOARD,
     FROM_JSR,
   ];
 }

@@ -1,96 +1,73 @@
-/** The routes. The stores are passed in, so that each test can have its own. */
-import type { Database } from "@groundwork/orm";
-import type { JobQueue } from "@groundwork/orm/jobs";
-import { JsonSchema } from "@groundwork/parser/json";
-import { App, type Context } from "@groundwork/web/app";
-import { bodyLimit, csrf, FormState, session, validate } from "@groundwork/web/middleware";
-import { rateLimit, SlidingLog } from "@groundwork/web/rate-limit";
-import { WebSocketRooms } from "@groundwork/web/websocket";
-import { logIn, signUp } from "./accounts.ts";
-import { addMessage, findMessage, MAX_MESSAGE_LENGTH } from "./messages.ts";
-import { BoardPage, LoginPage, MessageItem, ProfilePage } from "./pages.tsx";
+/** The routes and the jobs. */
+import type { Database } from "@groundwork/std/orm";
+import type { JobQueue } from "@groundwork/std/orm/jobs";
+import type { PostgresPool } from "@groundwork/std/orm/postgres";
+import type { MiddlewareWith } from "@groundwork/std/web";
+import { App, type Context, HttpError } from "@groundwork/std/web/app";
+import {
+  bodyLimit,
+  csrf,
+  except,
+  FormState,
+  secureHeaders,
+  validate,
+} from "@groundwork/std/web/middleware";
+import { WebSocketRooms } from "@groundwork/std/web/websocket";
+import { z } from "zod";
+import { addAccounts, type Variables } from "./accounts.tsx";
+import { createAuth } from "./auth.ts";
+import { defineMail } from "./mail.ts";
+import {
+  findLatestMessages,
+  findMessage,
+  findOrganizations,
+  findReaders,
+  MAX_FILE_BYTES,
+  NewMessage,
+  type Organization,
+} from "./messages.ts";
+import { BoardPage, ErrorPage, HomePage, MessageItem, ProfilePage } from "./pages.tsx";
 import { findProfile, Profile, saveProfile } from "./profiles.ts";
+import { Bucket } from "./storage.ts";
+import { messages } from "./tables.ts";
+import { defineWebhook } from "./webhooks.ts";
 
-interface Login {
-  user: string;
-  /** Names the room of this login's sockets, which a logout closes. */
-  room: string;
+const MAX_FORM_BYTES = 65_536;
+
+export interface Services {
+  db: Database;
+  /** The connections of `db`, which Better Auth shares. */
+  pool: PostgresPool;
+  jobs: JobQueue;
+  /** The origin at which users reach the board. Links in mail begin with it. */
+  url: string;
 }
 
-const EVERYONE = "everyone";
-
-async function field(c: Pick<Context, "req">, name: string): Promise<string> {
-  const value = (await c.req.parseBody())[name];
-  return typeof value === "string" ? value : "";
-}
-
-/** Runs `save` for the first request with a key. A double click sends the same form twice. */
-async function runOnce(kv: Deno.Kv, key: Deno.KvKey, save: () => Promise<void>): Promise<void> {
-  const claim = kv.atomic().check({ key, versionstamp: null }).set(key, true, { expireIn: 60_000 });
-  if (!(await claim.commit()).ok) return;
-
-  try {
-    await save();
-  } catch (error) {
-    await kv.delete(key);
-    throw error;
-  }
-}
-
-export function createApp(kv: Deno.Kv, db: Database, jobs: JobQueue) {
-  const rooms = new WebSocketRooms();
-  const announce = jobs.define("announce_message", {
-    input: JsonSchema.strict({ type: "integer" }),
-    // One at a time, so that the browsers get the messages in order.
-    concurrency: 1,
-    async run(id, job) {
-      const message = await findMessage(job.db, id);
-      rooms.broadcast(EVERYONE, await (<MessageItem message={message} />).toHtml());
-    },
+export function createApp({ db, pool, jobs, url }: Services): App<Variables> {
+  const mail = defineMail(jobs);
+  const auth = createAuth(pool, url, async (to, subject, text) => {
+    await mail.enqueue(db, { to, subject, text });
   });
 
-  const attempts = rateLimit(new SlidingLog({ limit: 10, windowMs: 60_000 }));
-  const app = new App()
-    .use(csrf())
-    .use(bodyLimit({ maxBytes: 65_536 }))
-    .use(session<Login>({ store: kv }));
-
+  const app = new App<Variables>();
+  app.use(secureHeaders({ "cache-control": "no-store" }));
+  app.use(csrf());
+  app.use(except(["/boards/*"], bodyLimit({ maxBytes: MAX_FORM_BYTES })));
+  app.onError((error, c) => {
+    if (!(error instanceof HttpError)) throw error;
+    return c.html(<ErrorPage error={error} />, { status: error.status, headers: error.headers });
+  });
   app.get("/favicon.ico", (c) => c.body(null, 204));
-  app.get("/login", (c) => c.html(<LoginPage />));
 
-  for (const [path, check] of [["/login", logIn], ["/signup", signUp]] as const) {
-    app.post(path, attempts, async (c) => {
-      const name = await field(c, "name");
-      const problem = await check(kv, name, await field(c, "password"));
-      if (problem !== undefined) return c.html(<LoginPage name={name} problem={problem} />, 400);
+  addAccounts(app, auth);
+  addProfile(app, db);
+  addBoards(app, db, jobs);
+  return app;
+}
 
-      const login = c.get("session");
-      login.rotate();
-      login.set("user", name);
-      login.set("room", login.get("room") ?? crypto.randomUUID());
-      return c.redirect("/", 303);
-    });
-  }
-
-  // The routes below need a login.
-  app.use((c, next) => c.get("session").get("user") ? next() : c.redirect("/login", 303));
-
-  app.get("/", (c) => c.html(<BoardPage db={db} user={c.get("session").get("user")!} />));
-
-  app.post("/messages", async (c) => {
-    const body = (await field(c, "body")).trim();
-    if (body === "" || body.length > MAX_MESSAGE_LENGTH) {
-      return c.text(`A message has 1 to ${MAX_MESSAGE_LENGTH} characters.`, 400);
-    }
-
-    const user = c.get("session").get("user")!;
-    const token = (await field(c, "token")).slice(0, 36) || crypto.randomUUID();
-    await runOnce(kv, ["posted", user, token, body], () => addMessage(db, announce, user, body));
-    return c.redirect("/", 303);
-  });
-
+function addProfile(app: App<Variables>, db: Database): void {
   app.get("/profile", async (c) => {
-    const profile = await findProfile(db, c.get("session").get("user")!);
+    const profile = await findProfile(db, c.get("login").user.id);
     return c.html(<ProfilePage form={new FormState(profile)} />);
   });
 
@@ -99,23 +76,99 @@ export function createApp(kv: Deno.Kv, db: Database, jobs: JobQueue) {
     validate(
       { form: Profile, onInvalid: (c, form) => c.html(<ProfilePage form={form} />) },
       async (c, { form }) => {
-        await saveProfile(db, c.get("session").get("user")!, form);
+        await saveProfile(db, c.get("login").user.id, form);
         return c.redirect("/", 303);
       },
     ),
   );
+}
 
-  app.ws("/live", (socket, c) => {
-    rooms.join(EVERYONE, socket);
-    rooms.join(c.get("session").get("room")!, socket);
+/** Admits only the members of the organization in the path. */
+function requireMember(db: Database): MiddlewareWith<{ organization: Organization }> {
+  return async (c, next) => {
+    const organizations = await findOrganizations(db, c.get("login").user.id);
+    const organization = organizations.find(({ id }) => id === c.param("organizationId"));
+    if (organization === undefined) throw new HttpError(404);
+    c.set("organization", organization);
+    return next();
+  };
+}
+
+function addBoards(app: App<Variables>, db: Database, jobs: JobQueue): void {
+  const bucket = new Bucket();
+  const webhook = defineWebhook(jobs);
+
+  // Each session has a room, so that a socket gets nothing after its login has ended.
+  const rooms = new WebSocketRooms();
+  const announce = jobs.define("announce_message", {
+    input: z.object({ organizationId: z.string(), id: z.int() }),
+    // One at a time, so that the browsers get the messages in order.
+    concurrency: 1,
+    async run({ organizationId, id }, job) {
+      const message = await findMessage(job.db, organizationId, id);
+      if (message === undefined) return;
+
+      const html = await (<MessageItem message={message} />).toHtml();
+      for (const session of await findReaders(job.db, organizationId)) {
+        rooms.broadcast(`${organizationId}/${session.id}`, html);
+      }
+    },
   });
 
-  app.post("/logout", (c) => {
-    const login = c.get("session");
-    for (const socket of rooms.members(login.get("room")!)) socket.close(1000, "Logged out");
-    login.destroy();
-    return c.redirect("/login", 303);
+  app.get("/", async (c) => {
+    const { user } = c.get("login");
+    const organizations = await findOrganizations(db, user.id);
+    const hasInvited = c.url.searchParams.has("sent");
+    return c.html(
+      <HomePage name={user.name} organizations={organizations} hasInvited={hasInvited} />,
+    );
   });
 
-  return app;
+  const board = app.group("/boards/:organizationId").use(requireMember(db));
+
+  async function showBoard(c: Context, form: FormState): Promise<Response> {
+    const organization: Organization = c.get("organization");
+    const latest = await findLatestMessages(db, organization.id);
+    return await c.html(<BoardPage organization={organization} messages={latest} form={form} />);
+  }
+
+  board.get("", (c) => showBoard(c, new FormState()));
+
+  board.post(
+    "",
+    bodyLimit({ maxBytes: MAX_FILE_BYTES + MAX_FORM_BYTES }),
+    validate({ form: NewMessage, onInvalid: showBoard }, async (c, { form }) => {
+      const { token, body, file } = form;
+      const organizationId = c.get("organization").id;
+      const userId = c.get("login").user.id;
+      const upload = file &&
+        { fileName: file.name, fileKey: await bucket.upload(organizationId, file) };
+
+      // The message and its jobs are stored together, or not at all.
+      await db.transaction(async (tx) => {
+        const row = await tx.insert(messages)
+          .values({ organizationId, userId, token, body, ...upload })
+          .onConflict({ columns: [messages.token, messages.body] }).returning().first();
+        if (row === undefined) return; // the second of two clicks
+
+        await announce.enqueue(tx, { organizationId, id: row.id });
+        const data = { id: row.id, organizationId, userId, body };
+        await webhook?.enqueue(tx, { type: "message.created", timestamp: new Date(), data });
+      });
+      return c.redirect(`/boards/${organizationId}`, 303);
+    }),
+  );
+
+  board.get(
+    "/files/:id",
+    validate({ params: z.object({ id: z.coerce.number().int() }) }, async (c, { params }) => {
+      const message = await findMessage(db, c.get("organization").id, params.id);
+      if (!message?.fileKey || !message.fileName) throw new HttpError(404);
+      return await bucket.download(c, message.fileKey, message.fileName);
+    }),
+  );
+
+  board.ws("/live", (socket, c) => {
+    rooms.join(`${c.get("organization").id}/${c.get("login").session.id}`, socket);
+  });
 }

@@ -1,151 +1,151 @@
-import { open } from "@groundwork/orm";
-import { JobQueue } from "@groundwork/orm/jobs";
-import { assertEquals, assertStringIncludes } from "@std/assert";
-import { createApp } from "./app.tsx";
-import { prepare } from "./messages.ts";
+import { serve } from "@groundwork/std/web/server";
+import assert from "node:assert/strict";
+import { Webhook } from "standardwebhooks";
+import { startBoard, Visitor } from "./_test_board.ts";
+import { MAX_FILE_BYTES } from "./messages.ts";
 
-const PASSWORD = "correct horse";
-
-/** Starts the board on a free port, with empty stores in memory. */
-async function startBoard() {
-  const stack = new AsyncDisposableStack();
-  const kv = stack.use(await Deno.openKv(":memory:"));
-  const db = stack.use(open("sqlite::memory:"));
-  await prepare(db);
-
-  const jobs = new JobQueue();
-  const app = createApp(kv, db, jobs);
-  stack.use(await jobs.start(db));
-
-  const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
-  const server = stack.use(Deno.serve(options, app.fetch));
-  return Object.assign(stack, { url: `http://127.0.0.1:${server.addr.port}` });
-}
-
-/** A browser with one cookie. */
-class Visitor {
-  readonly #url: string;
-  cookie = "";
-
-  constructor(board: { url: string }) {
-    this.#url = board.url;
-  }
-
-  /** Gets a page, or posts a form. */
-  async send(path: string, form?: Record<string, string>) {
-    const response = await fetch(this.#url + path, {
-      method: form ? "POST" : "GET",
-      body: form ? new URLSearchParams(form) : null,
-      headers: { cookie: this.cookie, origin: this.#url },
-      redirect: "manual",
-    });
-    this.cookie = response.headers.getSetCookie()[0]?.split(";")[0] ?? this.cookie;
-    const { status, headers } = response;
-    return { status, location: headers.get("location"), text: await response.text() };
-  }
-
-  async signUp(name: string): Promise<this> {
-    assertEquals((await this.send("/signup", { name, password: PASSWORD })).location, "/");
-    return this;
-  }
-
-  /** Opens the WebSocket. */
-  async listen() {
-    const socket = new WebSocket(`${this.#url}/live`, { headers: { cookie: this.cookie } });
-    const message = new Promise((resolve) => socket.onmessage = ({ data }) => resolve(data));
-    const closed = new Promise((resolve) => socket.onclose = ({ reason }) => resolve(reason));
-    const isOpen = await new Promise((resolve) => {
-      socket.onopen = () => resolve(true);
-      socket.onerror = () => resolve(false);
-    });
-    return { isOpen, message, closed };
-  }
-}
-
-Deno.test("a guest can neither read, post nor listen", async () => {
+Deno.test("only members can read, post or listen", async () => {
   await using board = await startBoard();
-  const guest = new Visitor(board);
+  const ada = await new Visitor(board, "Ada").signUp();
+  const eve = await new Visitor(board, "Eve").signUp();
+  const guest = new Visitor(board, "Guest");
+  const { path } = await ada.createOrganization("Engines");
+  await ada.submit(path, { body: "A secret" });
+  const form = { body: "Intruder", token: crypto.randomUUID() };
 
-  assertEquals((await guest.send("/")).location, "/login");
-  assertEquals((await guest.send("/messages", { body: "Hi" })).location, "/login");
-  assertEquals((await guest.listen()).isOpen, false);
+  assert.equal((await guest.send(path)).path, "/login");
+  assert.equal((await guest.send(path, form)).path, "/login");
+  assert.equal((await guest.listen(path)).isOpen, false);
+  assert.equal((await eve.send(path)).status, 404);
+  assert.equal((await eve.send(path, form)).status, 404);
+  assert.equal((await eve.listen(path)).isOpen, false);
+  assert.doesNotMatch((await ada.send(path)).text, /Intruder/);
+
+  const other = await ada.createOrganization("Looms");
+  assert.doesNotMatch((await ada.send(other.path)).text, /A secret/);
 });
 
-Deno.test("an account belongs to the first visitor who takes its name", async () => {
+Deno.test("a message reaches its board's sockets as text, until their user logs out", async () => {
   await using board = await startBoard();
-  await new Visitor(board).signUp("ada");
-  const other = new Visitor(board);
+  const ada = await new Visitor(board, "Ada").signUp();
+  const engines = await ada.createOrganization("Engines");
+  const looms = await ada.createOrganization("Looms");
+  const onEngines = await ada.listen(engines.path);
+  const onLooms = await ada.listen(looms.path);
 
-  const form = { name: "ada", password: "another password" };
-  assertStringIncludes((await other.send("/signup", form)).text, "This name is taken.");
-  assertStringIncludes((await other.send("/login", form)).text, "Wrong name or password.");
+  await ada.submit(engines.path, { body: "<i>Hi</i>" });
+  await board.runJobs();
+  await ada.submit(engines.path, { body: "Too late" });
+  await ada.send("/logout", {});
+  await board.runJobs();
+  await board.disposeAsync();
 
-  await other.send("/login", { name: "ada", password: PASSWORD });
-  assertStringIncludes((await other.send("/")).text, "<h1>Hello, ada</h1>");
+  const received = await onEngines.closed;
+  assert.equal(received.length, 1);
+  assert.match(received[0], /<b>Ada<\/b>: &lt;i&gt;Hi&lt;\/i&gt;/);
+  assert.deepEqual(await onLooms.closed, []);
+});
+
+Deno.test("an upload is a download, and only for members", async () => {
+  await using board = await startBoard();
+  const ada = await new Visitor(board, "Ada").signUp();
+  const eve = await new Visitor(board, "Eve").signUp();
+  const { path } = await ada.createOrganization("Engines");
+
+  const file = new File(["<script>alert(1)</script>"], "Grüße.html", { type: "text/html" });
+  const page = await ada.submit(path, { body: "My notes", file });
+  const link = /href="([^"]+)">Grüße.html/.exec(page.text)![1];
+  const { text, headers } = await ada.send(link);
+  assert.equal(text, await file.text());
+  assert.equal(headers.get("content-type"), "application/octet-stream");
+  assert.equal(headers.get("x-content-type-options"), "nosniff");
+  assert.match(headers.get("content-disposition")!, /^attachment;.*Gr%C3%BC%C3%9Fe.html/);
+
+  const own = await eve.createOrganization("Looms");
+  assert.equal((await eve.send(link)).status, 404);
+  assert.equal((await eve.send(link.replace(path, own.path))).status, 404);
+  assert.equal((await new Visitor(board, "Guest").send(link)).path, "/login");
+  assert.equal((await ada.send(`${path}/files/99999999999`)).status, 404);
+});
+
+Deno.test("a file that is too large gets a message, and keeps the typed text", async () => {
+  await using board = await startBoard();
+  const ada = await new Visitor(board, "Ada").signUp();
+  const { path } = await ada.createOrganization("Engines");
+
+  const file = new File([new Uint8Array(MAX_FILE_BYTES + 1)], "large.bin");
+  const page = await ada.submit(path, { body: "My notes", file });
+  assert.equal(page.status, 422);
+  assert.match(page.text, /<small>The file is larger than 5 MB/);
+  assert.match(page.text, /value="My notes"/);
+});
+
+Deno.test("a double click gives one message, and one signed webhook that is retried", async () => {
+  const secret = `whsec_${crypto.getRandomValues(new Uint8Array(32)).toBase64()}`;
+  const calls: { body: string; headers: Record<string, string> }[] = [];
+  await using receiver = serve({ port: 0 }, async (request) => {
+    calls.push({ body: await request.text(), headers: Object.fromEntries(request.headers) });
+    return new Response(null, { status: calls.length === 1 ? 503 : 204 });
+  });
+  await using board = await startBoard({ WEBHOOK_URL: `${receiver.url}`, WEBHOOK_SECRET: secret });
+  const ada = await new Visitor(board, "Ada").signUp();
+  const { id, path } = await ada.createOrganization("Engines");
+
+  const form = { body: "Only once", token: crypto.randomUUID() };
+  await Promise.all([ada.send(path, form), ada.send(path, form)]);
+  assert.equal((await ada.send(path)).text.match(/Only once/g)?.length, 1);
+
+  await board.runJobs();
+  await board.jobs.retryAll(board.db, { name: "send_webhook" });
+  await board.runJobs();
+  assert.equal(calls.length, 2);
+  assert.equal(calls[0].headers["webhook-id"], calls[1].headers["webhook-id"]);
+
+  const { body, headers } = calls[1];
+  new Webhook(secret).verify(body, headers); // throws if the signature is wrong
+  const { type, data } = JSON.parse(body);
+  assert.equal(type, "message.created");
+  assert.equal(data.organizationId, id);
+  assert.equal(data.body, "Only once");
 });
 
 Deno.test("a refused profile is shown again, and a saved one can be cleared", async () => {
   await using board = await startBoard();
-  const ada = await new Visitor(board).signUp("ada");
-  const alan = await new Visitor(board).signUp("alan");
+  const ada = await new Visitor(board, "Ada").signUp();
+  const alan = await new Visitor(board, "Alan").signUp();
   const profile = { nickname: "A", about: "Hi", "skills[0][name]": "Go", "skills[0][years]": ".5" };
-  assertEquals((await ada.send("/profile", profile)).location, "/");
-  assertStringIncludes((await ada.send("/profile")).text, 'value="0.5"');
+  assert.equal((await ada.send("/profile", profile)).path, "/");
+  assert.match((await ada.send("/profile")).text, /value="0.5"/);
 
   const taken = await alan.send("/profile", profile);
-  assertEquals(taken.status, 422);
-  assertStringIncludes(taken.text, "<small>is already taken</small>");
-  assertStringIncludes(taken.text, 'value=".5"');
+  assert.equal(taken.status, 422);
+  assert.match(taken.text, /<small>is already taken/);
+  assert.match(taken.text, /value="\.5"/);
 
   await ada.send("/profile", { nickname: "", about: "" });
-  assertEquals((await alan.send("/profile", profile)).location, "/");
+  assert.equal((await alan.send("/profile", profile)).path, "/");
 });
 
-Deno.test("a message reaches another user as text, until that user logs out", async () => {
+Deno.test("any skill can be removed, and a long text gets an explanation", async () => {
   await using board = await startBoard();
-  const ada = await new Visitor(board).signUp("ada");
-  const alan = await new Visitor(board).signUp("alan");
-  const live = await alan.listen();
-
-  await ada.send("/messages", { body: "<i>Hi</i>" });
-  const item = '<li id="message-1"><b>ada</b>: &lt;i&gt;Hi&lt;/i&gt;</li>';
-  assertEquals(await live.message, item);
-  assertStringIncludes((await alan.send("/")).text, item);
-
-  const { cookie } = alan;
-  await alan.send("/logout", {});
-  assertEquals(await live.closed, "Logged out");
-  alan.cookie = cookie;
-  assertEquals((await alan.send("/")).location, "/login");
-  assertEquals((await ada.send("/")).status, 200);
-});
-
-Deno.test("any skill can be removed, and a long text gets its field's message", async () => {
-  await using board = await startBoard();
-  const ada = await new Visitor(board).signUp("ada");
-  const emptied = { "skills[0][name]": "", "skills[0][years]": "" };
+  const ada = await new Visitor(board, "Ada").signUp();
   const profile = {
     nickname: "",
     about: "",
-    ...emptied,
-    "skills[1][name]": "Go",
-    "skills[1][years]": "2",
+    "skills[0][name]": "Lisp",
+    "skills[0][years]": "9",
+    "skills[0][_destroy]": "on",
+    "skills[1][name]": "",
+    "skills[1][years]": "",
+    "skills[2][name]": "Go",
+    "skills[2][years]": "2",
   };
-  assertEquals((await ada.send("/profile", profile)).location, "/");
-  assertStringIncludes(
-    (await ada.send("/profile")).text,
-    'name="skills[0][name]" type="text" value="Go"',
-  );
+  assert.equal((await ada.send("/profile", profile)).path, "/");
+  assert.match((await ada.send("/profile")).text, /"skills\[0\]\[name\]" type="text" value="Go"/);
 
   const long = await ada.send("/profile", { ...profile, about: "茶".repeat(1_900) });
-  assertEquals(long.status, 422);
-  assertStringIncludes((await new Visitor(board).send("/login")).text, 'title="1 to 20 lower-case');
-});
-
-Deno.test("a double click posts a message once", async () => {
-  await using board = await startBoard();
-  const ada = await new Visitor(board).signUp("ada");
-  const form = { body: "Only once", token: "a" };
-  await Promise.all([ada.send("/messages", form), ada.send("/messages", form)]);
-  assertEquals((await ada.send("/")).text.match(/Only once/g)?.length, 1);
+  assert.match(long.text, /<small>has more than 500 characters/);
+  const huge = await ada.send("/profile", { ...profile, about: "茶".repeat(30_000) });
+  assert.equal(huge.status, 413);
+  assert.match(huge.text, /The text or the file is too large/);
 });

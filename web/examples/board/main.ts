@@ -1,20 +1,24 @@
-/** The entry point for `deno serve`. Everything that the board stores is in `data/`. */
-import { open } from "@groundwork/orm";
-import { JobQueue } from "@groundwork/orm/jobs";
+/** Runs the server and the worker until SIGINT or SIGTERM. */
+import { JobQueue } from "@groundwork/std/orm/jobs";
+import { serve } from "@groundwork/std/web/server";
 import { createApp } from "./app.tsx";
-import { prepare } from "./messages.ts";
+import { openDatabase } from "./database.ts";
 
-await Deno.mkdir("data", { recursive: true });
-const kv = await Deno.openKv("data/accounts.kv");
-const db = open("sqlite:data/messages.db");
-await prepare(db);
+const port = Number(Deno.env.get("PORT") || 8000);
+const url = new URL(Deno.env.get("APP_URL") || `http://127.0.0.1:${port}`).origin;
 
+const { db, pool } = await openDatabase();
 const jobs = new JobQueue();
-const app = createApp(kv, db, jobs);
+const app = createApp({ db, pool, jobs, url });
 
-// At these signals `deno serve` only closes its server, and a running worker would keep the process.
-const stop = new AbortController();
-for (const name of ["SIGINT", "SIGTERM"] as const) Deno.addSignalListener(name, () => stop.abort());
-await jobs.start(db, { signal: stop.signal });
+const worker = await jobs.start(db);
+const server = serve({ port, signals: true, onListen: printAddresses }, app);
+await server.finished;
+await worker.close();
+await db.close();
 
-export default app satisfies Deno.ServeDefaultExport;
+function printAddresses(): void {
+  console.log(`The board is on ${url}`);
+  const inbox = Deno.env.get("MAILPIT_URL");
+  if (inbox) console.log(`Its mail is on ${inbox}`);
+}

@@ -1,48 +1,57 @@
-/** The messages, in SQLite. */
-import { type Database, desc, eq, integer, table, text } from "@groundwork/orm";
-import { type Job, jobTables } from "@groundwork/orm/jobs";
-import { profiles } from "./profiles.ts";
+/** The messages of each organization, and the schema of the form that posts one. */
+import { and, type Database, desc, eq, gt } from "@groundwork/std/orm";
+import { z } from "zod";
+import { members, messages, organizations, sessions, users } from "./tables.ts";
 
 export const MAX_MESSAGE_LENGTH = 500;
-export const MESSAGES_PER_PAGE = 50;
+export const MAX_FILE_BYTES = 5_000_000;
+export const FILE_TOO_LARGE = `The file is larger than ${MAX_FILE_BYTES / 1_000_000} MB`;
+const MESSAGES_PER_PAGE = 50;
 
-const messages = table("messages", {
-  id: integer().primaryKey(),
-  author: text().notNull(),
-  body: text().notNull(),
+export const NewMessage = z.object({
+  token: z.uuid(),
+  body: z.string(`A message has 1 to ${MAX_MESSAGE_LENGTH} characters`).trim().min(1)
+    .max(MAX_MESSAGE_LENGTH),
+  file: z.file().max(MAX_FILE_BYTES, FILE_TOO_LARGE).optional(),
 });
 
-export interface Message {
-  id: number;
-  author: string;
-  body: string;
+export interface Organization {
+  id: string;
+  name: string;
+  /** The user's role in it: `owner`, `admin` or `member`. */
+  role: string;
 }
 
-/** Creates the tables on the first start. An application whose tables change uses migrations. */
-export async function prepare(db: Database): Promise<void> {
-  for (const model of [messages, profiles, ...jobTables()]) {
-    if (!await db.hasTable(model)) await db.createTables(model);
-  }
+export type Message = NonNullable<Awaited<ReturnType<typeof findMessage>>>;
+
+/** Returns the organizations of which a user is a member. */
+export function findOrganizations(db: Database, userId: string): Promise<Organization[]> {
+  return db.select({ id: organizations.id, name: organizations.name, role: members.role })
+    .from(members).innerJoin(organizations, eq(organizations.id, members.organizationId))
+    .where(eq(members.userId, userId)).orderBy(organizations.name).find();
 }
 
-/** Stores a message with the job that announces it: both exist, or neither does. */
-export function addMessage(
-  db: Database,
-  announce: Job<number>,
-  author: string,
-  body: string,
-): Promise<void> {
-  return db.transaction(async (tx) => {
-    const { id } = await tx.insert(messages).values({ author, body }).returning().firstOrThrow();
-    await announce.enqueue(tx, id);
-  });
+function selectMessages(db: Database) {
+  const { id, organizationId, body, fileName, fileKey } = messages;
+  return db.select({ id, organizationId, body, fileName, fileKey, author: users.name })
+    .from(messages).innerJoin(users, eq(users.id, messages.userId));
 }
 
-export function findMessage(db: Database, id: number): Promise<Message> {
-  return db.select().from(messages).where(eq(messages.id, id)).firstOrThrow();
+export function findMessage(db: Database, organizationId: string, id: number) {
+  return selectMessages(db)
+    .where(and(eq(messages.organizationId, organizationId), eq(messages.id, id))).first();
 }
 
 /** Returns a page of messages, the newest first. */
-export function latestMessages(db: Database): Promise<Message[]> {
-  return db.select().from(messages).orderBy(desc(messages.id)).limit(MESSAGES_PER_PAGE).find();
+export function findLatestMessages(db: Database, organizationId: string): Promise<Message[]> {
+  return selectMessages(db).where(eq(messages.organizationId, organizationId))
+    .orderBy(desc(messages.id)).limit(MESSAGES_PER_PAGE).find();
+}
+
+/** Returns the sessions that may read an organization's messages at this moment. */
+export function findReaders(db: Database, organizationId: string): Promise<{ id: string }[]> {
+  return db.select({ id: sessions.id }).from(sessions)
+    .innerJoin(members, eq(members.userId, sessions.userId))
+    .where(and(eq(members.organizationId, organizationId), gt(sessions.expiresAt, new Date())))
+    .find();
 }

@@ -1,20 +1,16 @@
-/** The pages. Everything in braces is escaped for its place, except `safeCss()` and `safeJs()`. */
-import type { Database } from "@groundwork/orm";
-import { type Child, safeCss, safeJs } from "@groundwork/web/jsx";
-import type { FormState } from "@groundwork/web/middleware";
-import { MIN_PASSWORD_LENGTH, NAME_PATTERN, NAME_RULE } from "./accounts.ts";
-import { latestMessages, MAX_MESSAGE_LENGTH, type Message } from "./messages.ts";
-
-const STYLE = safeCss(`
-  :root { color-scheme: light dark; font: 1rem/1.5 system-ui }
-  body { max-width: 36rem; margin: 2rem auto; padding: 0 1rem }
-  label { display: block; margin-block: 0.5rem }
-  fieldset label { display: inline-block; width: 50%; vertical-align: top }
-  textarea { display: block; width: 100%; box-sizing: border-box }
-  [aria-invalid] { outline: 2px solid crimson }
-  small { display: block; color: crimson }
-  li { overflow-wrap: anywhere }
-`);
+/** The pages of users who are logged in, and the page for errors. */
+import type { HttpError } from "@groundwork/std/web/app";
+import { safeJs } from "@groundwork/std/web/jsx";
+import type { FormState } from "@groundwork/std/web/middleware";
+import { Layout } from "./layout.tsx";
+import {
+  FILE_TOO_LARGE,
+  MAX_FILE_BYTES,
+  MAX_MESSAGE_LENGTH,
+  type Message,
+  type Organization,
+} from "./messages.ts";
+import { MAX_ABOUT_LENGTH } from "./profiles.ts";
 
 /**
  * Runs in the browser. The server sends each new message as HTML that it has escaped. A job can run
@@ -22,7 +18,7 @@ const STYLE = safeCss(`
  */
 const LIVE_UPDATES = safeJs(`
   const status = document.querySelector("#status");
-  const socket = new WebSocket("/live");
+  const socket = new WebSocket(location.pathname + "/live");
   socket.onopen = () => status.textContent = "Live";
   socket.onclose = () => status.textContent = "Offline: reload the page";
   socket.onmessage = ({ data }) => {
@@ -31,38 +27,46 @@ const LIVE_UPDATES = safeJs(`
   };
 `);
 
-function Layout({ title, children }: { title: string; children: Child }) {
+/** Runs in the browser, so that a large file is refused before it is sent. */
+const CHECK_FILE_SIZE = safeJs(`
+  const input = document.querySelector("input[type=file]");
+  input.onchange = () =>
+    input.setCustomValidity(input.files[0]?.size > ${MAX_FILE_BYTES} ? "${FILE_TOO_LARGE}" : "");
+`);
+
+const EXPLANATIONS: Record<number, string> = {
+  404: "This page does not exist, or belongs to an organization of which you are not a member.",
+  413: "The text or the file is too large. Go back, and send less.",
+  429: "There were too many attempts. Try again in a minute.",
+};
+
+export function ErrorPage({ error }: { error: HttpError }) {
   return (
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta name="viewport" content="width=device-width" />
-        <title>{title}</title>
-        <style>{STYLE}</style>
-      </head>
-      <body>
-        <h1>{title}</h1>
-        {children}
-      </body>
-    </html>
+    <Layout title="That did not work">
+      <p role="alert">{EXPLANATIONS[error.status] ?? error.message}</p>
+      <a href="/">Your organizations</a>
+    </Layout>
   );
 }
 
-export function LoginPage({ name, problem }: { name?: string; problem?: string }) {
+export function HomePage(
+  props: { name: string; organizations: Organization[]; hasInvited: boolean },
+) {
   return (
-    <Layout title="Log in">
-      {problem && <p role="alert">{problem}</p>}
-      <form method="post" action="/login">
-        <label>
-          Name <input name="name" value={name} pattern={NAME_PATTERN} title={NAME_RULE} required />
-        </label>
-        <label>
-          Password{" "}
-          <input name="password" type="password" minlength={MIN_PASSWORD_LENGTH} required />
-        </label>
-        <button type="submit">Log in</button>{" "}
-        <button type="submit" formaction="/signup">Sign up</button>
+    <Layout title={`Hello, ${props.name}`}>
+      {props.hasInvited && <p role="status">The invitation is on its way.</p>}
+      <form method="post" action="/logout">
+        <button type="submit">Log out</button> <a href="/profile">Edit your profile</a>
       </form>
+      <h2>Your organizations</h2>
+      <ul>
+        {props.organizations.map(({ id, name }) => (
+          <li key={id}>
+            <a href={`/boards/${id}`}>{name}</a>
+          </li>
+        ))}
+      </ul>
+      <a href="/new">Create an organization</a>
     </Layout>
   );
 }
@@ -77,12 +81,15 @@ export function ProfilePage({ form }: { form: FormState }) {
           <small>{form.error("nickname")}</small>
         </label>
         <label>
-          About you <textarea {...form.field("about")}>{form.value("about")}</textarea>
+          About you{" "}
+          <textarea {...form.field("about")} maxlength={MAX_ABOUT_LENGTH}>
+            {form.value("about")}
+          </textarea>
           <small>{form.error("about")}</small>
         </label>
         <label>{form.checkbox("isAvailable")} Available for work</label>
         <fieldset>
-          <legend>Skills (empty a row to remove it)</legend>
+          <legend>Skills</legend>
           {form.rows("skills", 1).map((row) => (
             <div key={row}>
               <label>
@@ -93,6 +100,7 @@ export function ProfilePage({ form }: { form: FormState }) {
                 Years <input {...form.input(`${row}[years]`, "number")} />
                 <small>{form.error(`${row}[years]`)}</small>
               </label>
+              <label>{form.checkbox(`${row}[_destroy]`)} Remove</label>
             </div>
           ))}
           <small>{form.error("skills")}</small>
@@ -106,39 +114,48 @@ export function ProfilePage({ form }: { form: FormState }) {
 }
 
 export function MessageItem({ message }: { message: Message }) {
+  const { id, organizationId, author, body, fileName } = message;
   return (
-    <li id={`message-${message.id}`}>
-      <b>{message.author}</b>: {message.body}
+    <li id={`message-${id}`}>
+      <b>{author}</b>: {body}
+      {fileName && (
+        <div>
+          <a href={`/boards/${organizationId}/files/${id}`}>{fileName}</a>
+        </div>
+      )}
     </li>
   );
 }
 
-/** An async component, for which `c.html()` waits. */
-async function Messages({ db }: { db: Database }) {
-  const messages = await latestMessages(db);
+export function BoardPage(
+  props: { organization: Organization; messages: Message[]; form: FormState },
+) {
+  const { organization: { id, name, role }, messages, form } = props;
   return (
-    <ul id="messages" aria-live="polite">
-      {messages.map((message) => <MessageItem key={message.id} message={message} />)}
-    </ul>
-  );
-}
-
-export function BoardPage({ db, user }: { db: Database; user: string }) {
-  return (
-    <Layout title={`Hello, ${user}`}>
-      <form method="post" action="/logout">
-        <button type="submit">Log out</button> <a href="/profile">Edit your profile</a>{" "}
+    <Layout title={name}>
+      <p>
+        <a href="/">Your organizations</a>{" "}
+        {role !== "member" && <a href={`/invite?organizationId=${id}`}>Invite a member</a>}{" "}
         <span id="status">Connecting</span>
-      </form>
-      <form method="post" action="/messages">
+      </p>
+      <form method="post" enctype="multipart/form-data">
         <input type="hidden" name="token" value={crypto.randomUUID()} />
         <label>
-          Message <input name="body" maxlength={MAX_MESSAGE_LENGTH} required autofocus />
+          Message{" "}
+          <input {...form.input("body")} maxlength={MAX_MESSAGE_LENGTH} required autofocus />
+          <small>{form.error("body")}</small>
+        </label>
+        <label>
+          File <input name="file" type="file" />
+          <small>{form.error("file")}</small>
         </label>
         <button type="submit">Post</button>
       </form>
-      <Messages db={db} />
+      <ul id="messages" aria-live="polite">
+        {messages.map((message) => <MessageItem key={message.id} message={message} />)}
+      </ul>
       <script type="module">{LIVE_UPDATES}</script>
+      <script type="module">{CHECK_FILE_SIZE}</script>
     </Layout>
   );
 }

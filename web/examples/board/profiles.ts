@@ -1,44 +1,29 @@
-/** The users' profiles, in SQLite, and the schema of the form that edits one. */
-import { boolean, type Database, eq, json, table, text } from "@groundwork/orm";
-import { JsonSchema } from "@groundwork/parser/json";
-import type { ValidatorOutput } from "@groundwork/web/middleware";
+/** The users' profiles, and the schema of the form that edits one. */
+import { type Database, eq } from "@groundwork/std/orm";
+import { z } from "zod";
+import { profiles } from "./tables.ts";
 
-export const Profile = JsonSchema.strict({
-  type: "object",
-  properties: {
-    nickname: { type: ["string", "null"], maxLength: 20 },
-    about: { type: ["string", "null"], maxLength: 500 },
-    isAvailable: { type: "boolean" },
-    skills: {
-      type: "array",
-      maxItems: 10,
-      items: {
-        type: "object",
-        properties: {
-          name: { type: "string", minLength: 1, maxLength: 40 },
-          years: { type: "number", minimum: 0, maximum: 80 },
-        },
-        required: ["name", "years"],
-      },
-    },
-  },
-  required: ["nickname", "about", "isAvailable", "skills"],
-});
-export type Profile = ValidatorOutput<typeof Profile>;
+export const MAX_ABOUT_LENGTH = 500;
 
-export const profiles = table("profiles", {
-  user: text().primaryKey(),
-  nickname: text().unique(),
-  about: text(),
-  isAvailable: boolean().notNull(),
-  skills: json<Profile["skills"]>().notNull(),
+const Skill = z.object({
+  name: z.string().trim().min(1, "is required").max(40, "has more than 40 characters"),
+  years: z.number("must be a number from 0 to 80").min(0).max(80),
 });
 
-export function findProfile(db: Database, user: string): Promise<Profile | undefined> {
-  return db.select().from(profiles).where(eq(profiles.user, user)).first();
+export const Profile = z.object({
+  nickname: z.string().max(20, "has more than 20 characters").nullable(),
+  about: z.string().max(MAX_ABOUT_LENGTH, `has more than ${MAX_ABOUT_LENGTH} characters`)
+    .nullable(),
+  isAvailable: z.boolean(),
+  skills: z.array(Skill).max(10, "You can list up to 10 skills"),
+});
+export type Profile = z.infer<typeof Profile>;
+
+export function findProfile(db: Database, userId: string): Promise<Profile | undefined> {
+  return db.select().from(profiles).where(eq(profiles.userId, userId)).first();
 }
 
-export async function saveProfile(db: Database, user: string, profile: Profile): Promise<void> {
-  await db.insert(profiles).values({ ...profile, user })
-    .onConflict({ columns: [profiles.user], set: profile }).run();
+export async function saveProfile(db: Database, userId: string, profile: Profile): Promise<void> {
+  await db.insert(profiles).values({ ...profile, userId })
+    .onConflict({ columns: [profiles.userId], set: profile }).run();
 }
