@@ -98,8 +98,8 @@ function addBoards(app: App<Variables>, db: Database, jobs: JobQueue): void {
   const bucket = new Bucket();
   const webhook = defineWebhook(jobs);
 
-  // Each session has a room, so that a socket gets nothing after its login has ended.
   const rooms = new WebSocketRooms();
+  const sessionIds = new WeakMap<object, string>();
   const announce = jobs.define("announce_message", {
     input: z.object({ organizationId: z.string(), id: z.int() }),
     // One at a time, so that the browsers get the messages in order.
@@ -108,10 +108,13 @@ function addBoards(app: App<Variables>, db: Database, jobs: JobQueue): void {
       const message = await findMessage(job.db, organizationId, id);
       if (message === undefined) return;
 
-      const html = await (<MessageItem message={message} />).toHtml();
-      for (const session of await findReaders(job.db, organizationId)) {
-        rooms.broadcast(`${organizationId}/${session.id}`, html);
+      // A socket can outlast its login or its membership.
+      const sockets = [...rooms.members(organizationId)];
+      const readers = await findReaders(job.db, organizationId);
+      for (const socket of sockets) {
+        if (!readers.has(sessionIds.get(socket)!)) socket.close(1000, "Logged out");
       }
+      rooms.broadcast(organizationId, await (<MessageItem message={message} />).toHtml());
     },
   });
 
@@ -169,6 +172,7 @@ function addBoards(app: App<Variables>, db: Database, jobs: JobQueue): void {
   );
 
   board.ws("/live", (socket, c) => {
-    rooms.join(`${c.get("organization").id}/${c.get("login").session.id}`, socket);
+    sessionIds.set(socket, c.get("login").session.id);
+    rooms.join(c.get("organization").id, socket);
   });
 }

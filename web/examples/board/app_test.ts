@@ -38,11 +38,12 @@ Deno.test("a message reaches its board's sockets as text, until their user logs 
   await ada.submit(engines.path, { body: "Too late" });
   await ada.send("/logout", {});
   await board.runJobs();
-  await board.disposeAsync();
 
   const received = await onEngines.closed;
   assert.equal(received.length, 1);
   assert.match(received[0], /<b>Ada<\/b>: &lt;i&gt;Hi&lt;\/i&gt;/);
+
+  await board.disposeAsync();
   assert.deepEqual(await onLooms.closed, []);
 });
 

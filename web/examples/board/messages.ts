@@ -48,10 +48,11 @@ export function findLatestMessages(db: Database, organizationId: string): Promis
     .orderBy(desc(messages.id)).limit(MESSAGES_PER_PAGE).find();
 }
 
-/** Returns the sessions that may read an organization's messages at this moment. */
-export function findReaders(db: Database, organizationId: string): Promise<{ id: string }[]> {
-  return db.select({ id: sessions.id }).from(sessions)
+/** Returns the ids of the sessions that may read an organization's messages at this moment. */
+export async function findReaders(db: Database, organizationId: string): Promise<Set<string>> {
+  const rows = await db.select({ id: sessions.id }).from(sessions)
     .innerJoin(members, eq(members.userId, sessions.userId))
     .where(and(eq(members.organizationId, organizationId), gt(sessions.expiresAt, new Date())))
     .find();
+  return new Set(rows.map(({ id }) => id));
 }
