@@ -26,9 +26,11 @@ function asText(value: unknown): string {
 }
 
 function Form(props: { action: string; button: string; problem?: string; children?: Child }) {
+  // Better Auth puts a field's path before its message, as in "[body.email] Invalid email address".
+  const problem = props.problem?.replace(/^\[body\.\w+\] /, "");
   return (
     <form method="post" action={props.action}>
-      {props.problem && <p role="alert">{props.problem}</p>}
+      {problem && <p role="alert">{problem}</p>}
       {props.children}
       <button type="submit">{props.button}</button>
     </form>
@@ -42,7 +44,15 @@ function Hidden({ name, value }: { name: string; value: unknown }) {
 function Name({ values }: Props) {
   return (
     <label>
-      Name <input name="name" value={asText(values.name)} maxlength={100} required />
+      Name{" "}
+      <input
+        name="name"
+        value={asText(values.name)}
+        maxlength={100}
+        pattern=".*\S.*"
+        title="A name needs more than spaces"
+        required
+      />
     </label>
   );
 }

@@ -65,7 +65,7 @@ Deno.test("a logout makes the cookie useless", async () => {
 
 Deno.test("a user logs in through a provider only if it has verified the address", async () => {
   const email = `${crypto.randomUUID()}@example.com`;
-  const claims = { sub: email, name: "Grace", email, email_verified: false };
+  const claims = { sub: email, email, email_verified: false };
   await using provider = await startProvider(claims);
   await using board = await startBoard(provider.variables);
   const grace = new Visitor(board, "Grace");
@@ -75,7 +75,7 @@ Deno.test("a user logs in through a provider only if it has verified the address
   assert.equal((await grace.send("/")).path, "/login");
 
   claims.email_verified = true;
-  assert.match((await grace.send("/oidc", form)).text, /Hello, Grace/);
+  assert.ok((await grace.send("/oidc", form)).text.includes(`Hello, ${email}`));
 });
 
 Deno.test("an invitation admits only the user to whom it was mailed", async () => {

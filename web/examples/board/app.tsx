@@ -57,6 +57,7 @@ export function createApp({ db, pool, jobs, url }: Services): App<Variables> {
     if (!(error instanceof HttpError)) throw error;
     return c.html(<ErrorPage error={error} />, { status: error.status, headers: error.headers });
   });
+  app.notFound((c) => c.html(<ErrorPage error={new HttpError(404)} />, 404));
   app.get("/favicon.ico", (c) => c.body(null, 204));
 
   addAccounts(app, auth);

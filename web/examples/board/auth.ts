@@ -16,7 +16,8 @@ function createProvider(issuer: string) {
       scopes: ["openid", "email", "profile"],
       requireIdTokenVerification: true,
       // With an unverified address, anyone could claim an account before its owner signs up.
-      mapProfileToUser: ({ email, emailVerified }) => ({ email: emailVerified ? email : null }),
+      mapProfileToUser: ({ name, email, emailVerified }) =>
+        emailVerified && email ? { name: name || email } : { email: null },
     }],
   });
 }
