@@ -80,6 +80,24 @@ export const ITERATOR_RULES: OptionRules<IteratorOptions> = {
 /** The rules of a write. */
 export const WRITE_RULES: OptionRules<WriteOptions> = { sync: "boolean" };
 
+const CLEAR_RULES: OptionRules<KeyRange & WriteOptions> = { ...RANGE_RULES, ...WRITE_RULES };
+
+/**
+ * Checks the options of a namespace's `clear()`, and returns their range, if they have more than `sync`.
+ * A bound that is `undefined` stays in the range, so that the deletion can refuse it.
+ */
+export function findRangeToClear<Range extends object>(
+  options: (Range & WriteOptions) | undefined,
+): Range | undefined {
+  checkOptions<object | undefined>("clear()", options, CLEAR_RULES, DELETION_POLICY);
+  if (options === undefined) return undefined;
+
+  const bounds = Object.keys(RANGE_RULES).filter((name) => name in options);
+  const names = [...bounds, ...Object.keys(options).filter((name) => name !== "sync")];
+  if (names.length === 0) return undefined;
+  return Object.fromEntries(names.map((name) => [name, options[name as keyof Range]])) as Range;
+}
+
 const LIFETIME_RULES = {
   ttlMs: CHECKED_LATER,
   expires: CHECKED_LATER,

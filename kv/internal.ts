@@ -1,4 +1,5 @@
 /** The parts of `kv` that other units of the package use. Users cannot import this file. */
+export { findRangeToClear } from "./_arguments.ts";
 export {
   compareBytes,
   EMPTY,

@@ -16,7 +16,14 @@
 import { concat } from "@std/bytes";
 import { turnIfDue } from "../_internal/event_loop.ts";
 import { checkOptions, either, type OptionRules } from "../_internal/options.ts";
-import { DELETION_POLICY, ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
+import {
+  DELETION_POLICY,
+  findRangeToClear,
+  ITERATOR_RULES,
+  POLICY,
+  RANGE_RULES,
+  WATCH_RULES,
+} from "./_arguments.ts";
 import { EMPTY } from "./_bytes.ts";
 import { type Bounds, boundsOf, endOf, isBounded } from "./reads/range.ts";
 import { type DecodingReader, decodingReaders } from "./reads/decoding_readers.ts";
@@ -623,11 +630,17 @@ export class Namespace<K, V> {
 
   /**
    * Removes all entries, including those of nested namespaces. It writes one batch, so the batch
-   * size limit applies.
+   * size limit applies. With a bound, as in `clear({ gte: "b" })`, it does what
+   * {@linkcode Namespace.deleteRange} does. It has no `limit` or `reverse`.
    */
-  clear(options?: WriteOptions): Promise<void> {
-    const all: Operation = { type: "deleteRange", from: this.#root, to: endOf(this.#root)! };
-    return this.#write(() => this.#target.write([all], options));
+  clear(options?: NamespaceRange<K> & WriteOptions): Promise<void> {
+    return this.#write(() => {
+      const range = findRangeToClear<NamespaceRange<K>>(options);
+      const operation: Operation = range === undefined
+        ? { type: "deleteRange", from: this.#root, to: endOf(this.#root)! }
+        : this.deleteRangeOperation(range);
+      return this.#target.write([operation], options && { sync: options.sync });
+    });
   }
 
   /**

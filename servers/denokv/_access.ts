@@ -50,7 +50,6 @@ export interface Access {
 
 export const POLICY: OptionPolicy = {
   aliases: { start: "from", end: "to", expireIn: "ttlMs", expiresAt: "expires" },
-  guards: ["prefix"],
   error: (message) => new DatabaseOptionsError(message),
 };
 export const READ_RULES: OptionRules<ShardedReadOptions> = {

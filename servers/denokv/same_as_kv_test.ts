@@ -344,6 +344,46 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
       assertEquals(await Array.fromAsync(counts.values()), [1]);
     }
   },
+  async "clears a range of a namespace, and refuses a doubtful range"(db) {
+    const counts = db.namespace("counts", NUMBERS);
+    const inner = counts.namespace("inner", NUMBERS);
+    for (const key of "abc") await counts.put(key, 1);
+    await inner.put("c", 1);
+
+    const refused = [
+      { gte: undefined },
+      { gte: undefined, sync: true },
+      { gte: "a", prefix: undefined },
+      { gte: "a", limit: 1 },
+      { reverse: true },
+      { start: "b" },
+      null,
+    ];
+    for (const options of refused) {
+      await assertRejects(() => counts.clear(options), DatabaseOptionsError);
+    }
+    assertEquals(await Array.fromAsync(counts.keys()), ["a", "b", "c"]);
+
+    await counts.clear({ gt: "b", lt: undefined, sync: true });
+    await db.transaction((tx) => tx.namespace(counts).clear({ prefix: "a" }));
+    assertEquals(await Array.fromAsync(counts.keys()), ["b"]);
+    assertEquals(await inner.get("c"), 1);
+
+    await counts.clear({ sync: true });
+    assertEquals(await Array.fromAsync(counts.keys()), []);
+    assertEquals(await inner.get("c"), undefined);
+  },
+  async "takes an undefined prefix for all keys, except in a deletion"(db) {
+    const counts = db.namespace("counts", NUMBERS);
+    await counts.put("a", 1);
+    await db.namespace("other", NUMBERS).put("b", 1);
+
+    const range = { prefix: undefined };
+    const bounded = { ...range, gte: bytes("!") };
+    await assertRejects(() => counts.deleteRange(range), DatabaseOptionsError, "prefix");
+    await assertRejects(() => db.deleteRange(bounded), DatabaseOptionsError, "prefix");
+    assertEquals(await Array.fromAsync(counts.keys(range)), ["a"]);
+  },
   async "refuses a write through the database inside a transaction"(db) {
     const counts = db.namespace("counts", NUMBERS);
     const slips = [

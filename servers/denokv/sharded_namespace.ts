@@ -11,7 +11,7 @@ import {
   type PutOptions,
   type WriteOptions,
 } from "../../kv/mod.ts";
-import { startWrite } from "../../kv/internal.ts";
+import { findRangeToClear, startWrite } from "../../kv/internal.ts";
 import { type Access, checkWriteOptions } from "./_access.ts";
 import { successor } from "./_keys.ts";
 import type { Layout } from "./_layout.ts";
@@ -72,10 +72,15 @@ export class ShardedNamespace<K, V> extends ShardedReader<K, V> {
     });
   }
 
-  /** Removes all its keys and those of the namespaces inside it, in one transaction. */
-  clear(options?: WriteOptions): Promise<void> {
+  /**
+   * Removes all its keys and those of the namespaces inside it, in one transaction. With a bound, it
+   * does what {@linkcode ShardedNamespace.deleteRange} does.
+   */
+  clear(options?: NamespaceRange<K> & WriteOptions): Promise<void> {
     return startWrite(this.#access, () => {
-      checkWriteOptions(options);
+      const range = findRangeToClear<NamespaceRange<K>>(options);
+      if (range !== undefined) return this.#access.write([this.deleteRangeOperation(range)]);
+
       const from = this.deleteRangeOperation().from.subarray(0, -1);
       return this.#access.write([{
         type: "deleteRange",

@@ -271,16 +271,10 @@ export const cases: Case[] = [
       return level.keys().all();
     }),
     ours: withStore(async (store) => {
-      await store.clear({ gte: "b" } as never);
+      await store.clear({ gte: "b" });
       return store.keys().toArray();
     }),
     result: ["a"],
-    difference: {
-      kind: "protective",
-      reason: "`clear()` empties a whole namespace, so it refuses a range rather than delete the " +
-        "keys outside it. Write `deleteRange(range)`.",
-      error: /gte/,
-    },
   },
   {
     task: "Delete the last entries of a range",
@@ -292,8 +286,8 @@ export const cases: Case[] = [
     result: ["a", "b"],
     difference: {
       kind: "missing",
-      reason: "`deleteRange()` has no `limit` or `reverse`. Scan with those options, and write a " +
-        "`deleteOperation()` for each key.",
+      reason: "`clear()` and `deleteRange()` have no `limit` or `reverse`. Scan with those " +
+        "options, and write a `deleteOperation()` for each key.",
     },
   },
 ];
