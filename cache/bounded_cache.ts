@@ -36,7 +36,7 @@ export class BoundedCache<K, V> implements Cache<K, V> {
   /**
    * Makes an empty cache.
    *
-   * @throws {RangeError} If neither bound is given, or a bound or a time is out of its range.
+   * @throws {RangeError} If no bound is given, or a bound or a time is out of its range.
    * @throws {TypeError} If an option is unknown.
    */
   constructor(policy: EvictionPolicy<K>, options: CacheOptions<K, V>) {

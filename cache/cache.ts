@@ -28,7 +28,8 @@ export interface CacheStats {
 }
 
 /**
- * The size limits and TTLs of a cache. At least one of the two bounds is required.
+ * The size limits and TTLs of a cache. It needs a bound: `maxEntries`, `maxBytes`, or a finite
+ * `ttlMs` with finite stale times. A TTL limits the age of entries, not their number.
  *
  * @category Start here
  */
@@ -36,13 +37,13 @@ export interface CacheOptions<K, V> {
   /**
    * The most entries it holds: 1 to 16,777,215, the size at which a JavaScript `Map` is full.
    *
-   * @default {required without `maxBytes`; otherwise 16,777,215}
+   * @default {16,777,215}
    */
   maxEntries?: number;
   /**
    * The most bytes it holds, as {@linkcode CacheOptions.sizeOf} or `set()` states them.
    *
-   * @default {required without `maxEntries`; otherwise no limit}
+   * @default {no limit}
    */
   maxBytes?: number;
   /**

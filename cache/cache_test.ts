@@ -152,8 +152,23 @@ Deno.test("`TinyLfuCache` keeps frequent keys through a scan that would flush an
   assert(kept(tiny) >= 70, `kept ${kept(tiny)}`);
 });
 
+Deno.test("A cache with only a TTL keeps every fresh entry, and writes drop the expired ones", () => {
+  for (const Cache of [LruCache, FifoCache, LfuCache, S3FifoCache, SieveCache, TinyLfuCache]) {
+    let nowMs = 0;
+    const cache = new Cache<number, number>({ ttlMs: 1_000, now: () => nowMs });
+    for (let key = 0; key < 5_000; key++) cache.set(key, key);
+    for (let key = 0; key < 5_000; key++) assertEquals(cache.get(key), key, Cache.name);
+
+    nowMs = 60_000;
+    cache.set(-1, -1);
+    assertEquals(cache.size, 1, Cache.name);
+  }
+});
+
 Deno.test("A cache without a bound, or with a bad one, is refused", () => {
-  assertThrows(() => new LruCache({}), RangeError, "without a bound");
+  for (const options of [{}, { ttlMs: Infinity }, { ttlMs: 1, staleIfErrorMs: Infinity }]) {
+    assertThrows(() => new LruCache(options), RangeError, "without a bound");
+  }
   for (const maxEntries of [0, -1, 1.5, NaN, Infinity, 16_777_216]) {
     assertThrows(() => new LruCache({ maxEntries }), RangeError, '"maxEntries" must be');
   }

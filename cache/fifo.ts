@@ -53,7 +53,7 @@ export class FifoCache<K, V> extends BoundedCache<K, V> {
   /**
    * Makes an empty cache.
    *
-   * @throws {RangeError} If neither bound is given, or an option is out of its range.
+   * @throws {RangeError} If no bound is given, or an option is out of its range.
    */
   constructor(options: CacheOptions<K, V>) {
     super(new FifoPolicy<K>(), options);

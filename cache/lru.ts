@@ -25,7 +25,7 @@ export class LruCache<K, V> extends BoundedCache<K, V> {
   /**
    * Makes an empty cache.
    *
-   * @throws {RangeError} If neither bound is given, or an option is out of its range.
+   * @throws {RangeError} If no bound is given, or an option is out of its range.
    */
   constructor(options: CacheOptions<K, V>) {
     super(new LruPolicy<K>(), options);

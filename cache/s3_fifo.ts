@@ -171,7 +171,7 @@ export class S3FifoCache<K, V> extends BoundedCache<K, V> {
   /**
    * Makes an empty cache.
    *
-   * @throws {RangeError} If neither bound is given, or an option is out of its range.
+   * @throws {RangeError} If no bound is given, or an option is out of its range.
    */
   constructor(options: CacheOptions<K, V>) {
     super(new S3FifoPolicy<K>(options.maxBytes ?? options.maxEntries ?? 0), options);

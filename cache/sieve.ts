@@ -73,7 +73,7 @@ export class SieveCache<K, V> extends BoundedCache<K, V> {
   /**
    * Makes an empty cache.
    *
-   * @throws {RangeError} If neither bound is given, or an option is out of its range.
+   * @throws {RangeError} If no bound is given, or an option is out of its range.
    */
   constructor(options: CacheOptions<K, V>) {
     super(new SievePolicy<K>(), options);

@@ -182,7 +182,7 @@ export class TinyLfuCache<K, V> extends BoundedCache<K, V> {
   /**
    * Makes an empty cache.
    *
-   * @throws {RangeError} If neither bound is given, or an option is out of its range.
+   * @throws {RangeError} If no bound is given, or an option is out of its range.
    */
   constructor(options: CacheOptions<K, V>) {
     super(new TinyLfuPolicy<K>(options.maxBytes ?? options.maxEntries ?? 0), options);

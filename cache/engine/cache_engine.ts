@@ -90,8 +90,11 @@ export class CacheEngine<K, V> {
   constructor(policy: EvictionPolicy<K>, options: CacheOptions<K, V>) {
     options = checkOptions("a cache", options, RULES, CACHE_POLICY);
     const { maxEntries, maxBytes, ttlMs = Infinity } = options;
-    if (maxEntries === undefined && maxBytes === undefined) {
-      throw new RangeError("Cannot create a cache without a bound: set maxEntries or maxBytes");
+    this.#staleMs = Math.max(options.staleWhileRevalidateMs ?? 0, options.staleIfErrorMs ?? 0);
+    if (maxEntries === undefined && maxBytes === undefined && ttlMs + this.#staleMs === Infinity) {
+      throw new RangeError(
+        "Cannot create a cache without a bound: set maxEntries, maxBytes or ttlMs",
+      );
     }
     if (maxBytes !== undefined && maxBytes > Number.MAX_SAFE_INTEGER) {
       throw new RangeError(`"maxBytes" must be a positive safe integer: ${maxBytes}`);
@@ -109,7 +112,6 @@ export class CacheEngine<K, V> {
     this.#now = options.now ?? (isWorkerdStarting() ? sinceFirstUse() : callerClock.monotonic);
     this.#flights = new Flights(this.#now);
     this.#events = options.onEvict === undefined ? undefined : [];
-    this.#staleMs = Math.max(options.staleWhileRevalidateMs ?? 0, options.staleIfErrorMs ?? 0);
     if (maxBytes !== undefined || options.sizeOf !== undefined) this.#sizes = new Float64Array(0);
     if (ttlMs !== Infinity) this.#wheel = new TimerWheel(this.#now());
     this.#grow(Math.min(FIRST_CAPACITY, this.#maxEntries + 1));

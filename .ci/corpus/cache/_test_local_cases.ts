@@ -118,12 +118,6 @@ export const cases: Case[] = [
       return cache.get("a");
     },
     result: "A",
-    difference: {
-      kind: "protective",
-      reason:
-        "A TTL limits the age of entries but not their number, so a burst of new keys could exhaust the heap. Add a generous `maxEntries` or `maxBytes`.",
-      error: /without a bound/,
-    },
   },
   {
     task: "Give one entry its own TTL",
