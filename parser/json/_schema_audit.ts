@@ -93,7 +93,10 @@ export const findUnsupported: Rule = (keyword, schema, documents) => {
     for (const source of Object.keys(schema.patternProperties!)) documents.patternOf(source);
   }
 
-  if (keyword === "$dynamicRef") return 'is not supported (use "$ref")';
+  if (keyword === "$dynamicRef") {
+    return 'must name a "$dynamicAnchor" that only one schema has, or that the root has and ' +
+      'otherwise only parts with an "$id" (or use "$ref")';
+  }
   if (keyword !== "format" || schema.format !== "binary") return undefined;
 
   const ignored = KEYWORDS_BY_TYPE.string!.find((name) => name in schema);

@@ -19,7 +19,7 @@ import { isEverydaySchema } from "./_schema_everyday.ts";
 import { isSchema, leadsToInert, mapSubschemas, type Schema } from "./_schema_keywords.ts";
 import { METASCHEMAS, SCHEMA_07, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import { completedOutput, type SchemaOutput, strictOutput } from "./_schema_output.ts";
-import { moveSchema } from "./_schema_parts.ts";
+import { bindDynamicReferences, moveSchema } from "./_schema_parts.ts";
 import { issuesOf, type SchemaIssue } from "./_schema_problems.ts";
 import type { StrictInstance, TypeNames } from "./_schema_types.ts";
 import { show } from "./_schema_values.ts";
@@ -253,13 +253,21 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * ```
    *
    * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword of another type, such
-   * as `minLength` on an array, and for `$dynamicRef`. Also for a broken reference or pattern.
+   * as `minLength` on an array, and for a `$dynamicRef` unless its `$dynamicAnchor` is unique or the root's.
+   * Also for a broken reference or pattern.
    */
   static strict<const Source extends object>(
     schema: Source,
     options: Pick<JsonSchemaOptions, "allowKeywords"> = {},
   ): JsonSchema<StrictInstance<Source, false>, StrictInstance<Source, true>> {
-    const strict = JsonSchema.#readWritten("strict", schema, options);
+    const written = JsonSchema.#readWritten("strict", schema, options);
+    const bound = bindDynamicReferences(written.#documents);
+    const strict = bound === undefined
+      ? written
+      : JsonSchema.#readWritten("strict", bound, options);
+    // Its source keeps the dynamic references, so that a schema around it can extend it.
+    if (strict !== written) strict.#upgraded = written.#source;
+
     audit(strict.#documents, [findUnsupported]);
     strict.#checker = new WhenHot(() => compileChecker(strict.#documents, strict.#strictness));
     return strict;

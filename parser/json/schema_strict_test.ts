@@ -24,7 +24,7 @@ testBothWays("`JsonSchema.strict()` refuses a check that would be off", () => {
     [{ maxContains: 1 }, 'without "contains"'],
     [{ pattern: "(" }, "The pattern of the schema is wrong"],
     [{ patternProperties: { "(": true } }, "The pattern of the schema is wrong"],
-    [{ $dynamicRef: "#a" }, "not supported"],
+    [{ $dynamicRef: "#/$defs/a", $defs: { a: A } }, "must name a"],
   ];
   for (const [schema, message] of cases) {
     const error = assertThrows(() => JsonSchema.strict(schema), JsonSchemaError, message);
@@ -386,6 +386,8 @@ testBothWays("a typed or strict schema checks the keywords for content, or refus
     ["base64url", ["Zg", "Zg==", "-_-_"], ["Z", "Zg=", "+/+/"]],
     ["base32", ["MY======", "MZXW6YTB"], ["MY", "M=======", "my======"]],
     ["base16", ["66", "6F6f"], ["6", "6g"]],
+    ["quoted-printable", ["a=3D", "=c3=A9\t", "a= \r\nb=\nc="], ["a=3", "a=b c", "é", "\0"]],
+    ["7bit", ["a=\r\n"], ["é"]],
   ];
   for (const make of [JsonSchema.typed<object>, JsonSchema.strict<object>]) {
     for (const [contentEncoding, valid, invalid] of cases) {
@@ -395,4 +397,39 @@ testBothWays("a typed or strict schema checks the keywords for content, or refus
     assertThrows(() => make({ contentEncoding: "base46" }), Error, "cannot be checked");
   }
   assertEquals(new JsonSchema({ contentEncoding: "base64" }).isValid("?"), true);
+});
+
+const LIST = {
+  $dynamicAnchor: "node",
+  type: "object",
+  properties: { size: { type: "integer", default: 0 }, next: { $dynamicRef: "#node" } },
+};
+const NAMED_LIST = { ...LIST, $id: "https://example.com/list" };
+
+testBothWays("`JsonSchema.strict()` follows a `$dynamicRef` that has one target", () => {
+  const given = { a: "x", next: { a: "y", secret: 1 } };
+  const plain = { size: 0, next: { size: 0 } };
+  for (const list of [LIST, NAMED_LIST]) {
+    assertEquals(check(list, given), { value: plain });
+    assertEquals(check({ items: JsonSchema.strict(list) }, [given]), { value: [plain] });
+    assertEquals(JsonSchema.strict(list).isValid({ next: { size: "1" } }), false);
+  }
+
+  for (const base of [NAMED_LIST, JsonSchema.strict(NAMED_LIST)]) {
+    const extended = { $dynamicAnchor: "node", allOf: [base, A] };
+    assertEquals(check(extended, given), { value: { a: "x", size: 0, next: { a: "y", size: 0 } } });
+    assertEquals(JsonSchema.strict(extended).isValid({ a: "x", next: {} }), false);
+  }
+});
+
+Deno.test("`JsonSchema.strict()` refuses a `$dynamicRef` that may have several targets", () => {
+  const extended = { $id: "https://example.com/more", $dynamicAnchor: "node", $ref: "list" };
+  const schemas = [
+    { properties: { plain: NAMED_LIST, extended } },
+    { properties: { first: LIST, second: { ...LIST, required: ["size"] } } },
+    { $dynamicAnchor: "node", allOf: [JsonSchema.strict(LIST), A] },
+  ];
+  for (const schema of schemas) {
+    assertThrows(() => JsonSchema.strict(schema), JsonSchemaError, "must name a");
+  }
 });

@@ -182,3 +182,15 @@ Deno.test("A strict route can send a cached response again", async () => {
     assertEquals(await (await app.request("/")).json(), { id: 1 });
   }
 });
+
+Deno.test("A strict route sends only what is declared below a strict schema's `$dynamicRef`", async () => {
+  const properties = { ...ID.properties, next: { $dynamicRef: "#node" } };
+  const list = JsonSchema.strict({ ...ID, $dynamicAnchor: "node", properties });
+  const route = { strict: true, responses: { 200: list } };
+
+  // Enough responses for the schema to be compiled.
+  for (let count = 0; count < 40; count++) {
+    const { response } = await respond(route, (c) => c.json({ ...ROW, next: ROW }));
+    assertEquals(await response.json(), { id: 1, next: { id: 1 } });
+  }
+});

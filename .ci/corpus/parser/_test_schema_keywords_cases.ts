@@ -225,17 +225,16 @@ const VALIDATIONS: readonly Validation[] = [
     invalid: [{ data: "?" }, { count: 2 ** 31 }],
   },
   {
-    task: "Name an encoding that cannot be checked",
-    schema: { ...STRING, contentEncoding: "quoted-printable" },
+    task: "Name an encoding of MIME",
+    schema: {
+      anyOf: ["quoted-printable", "7bit"].map((contentEncoding) => ({
+        ...STRING,
+        contentEncoding,
+      })),
+    },
     ...withFormats,
     valid: ["a=3D"],
     invalid: [1],
-    difference: {
-      kind: "protective",
-      reason: "`checkFormats` covers `contentEncoding`, so an unknown one is refused: it would " +
-        'let undecodable text in. Add `"contentEncoding"` to `allowKeywords`.',
-      error: /cannot be checked/,
-    },
   },
   {
     task: "Load the schema that zod generates",

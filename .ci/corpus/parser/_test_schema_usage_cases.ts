@@ -1,4 +1,5 @@
 /** The rest of Ajv's manual: errors, strict mode, changing data, and extensions. */
+import { Buffer } from "node:buffer";
 import { Ajv2019 } from "npm:ajv@8.21.0/dist/2019.js";
 import { Ajv as AjvJtd } from "npm:ajv@8.21.0/dist/jtd.js";
 import type { Options } from "npm:ajv@8.21.0";
@@ -24,6 +25,13 @@ const TREE = {
   type: "object",
   properties: { next: { $dynamicRef: "#node" } },
 };
+const HEX = { ...STRING, contentEncoding: "hex" };
+/** "pay 100", with the letter O in place of a zero. */
+const DAMAGED_HEX = "70617920313O30";
+
+function decodeHex(text: string): string {
+  return Buffer.from(text, "hex").toString();
+}
 
 /** Returns a value as Ajv leaves it, since its options change data in place. */
 function changeWithAjv(options: Options, schema: object, value: unknown): unknown {
@@ -152,11 +160,19 @@ export const cases: readonly Case[] = [
     },
     ours: () => JsonSchema.strict(TREE).parse({ next: { debug: true } }),
     result: { next: {} },
+  },
+  {
+    task: "Decode a text whose `contentEncoding` has an unknown name",
+    peer,
+    theirs: () => createAjvWithFormats().validate(HEX, DAMAGED_HEX) && decodeHex(DAMAGED_HEX),
+    ours: () => decodeHex(new JsonSchema<string>(HEX, { checkFormats: true }).parse(DAMAGED_HEX)),
+    result: "pay 1",
     difference: {
       kind: "protective",
-      reason: "`strict()` refuses the schema, since it would let undeclared properties through " +
-        "below that reference. Write `$ref`.",
-      error: /\$dynamicRef" is not supported/,
+      reason: "`checkFormats` refuses a schema with an encoding that it cannot check, such as " +
+        "`hex`. Ajv checks no encoding, so it accepts a damaged text, of which `Buffer.from()` " +
+        'loses the rest in silence. Write `base16`, or add `"contentEncoding"` to `allowKeywords`.',
+      error: /cannot be checked/,
     },
   },
   {
