@@ -165,6 +165,20 @@ export const cases = [
     result: { status: 301, location: "/news/tea" },
   },
   {
+    task: "Guard private routes with a misspelt pattern",
+    ...withEachLibrary(({ App, login }) => {
+      const app = new App().use("/admn/*", login()).get("/admin/users", reply("all users"));
+      return send(app, "/admin/users");
+    }),
+    result: "all users",
+    difference: {
+      kind: "protective",
+      reason:
+        "The `App` refuses to start with a login that runs for no route. Hono starts, and serves the private routes to anyone. Correct the pattern.",
+      error: /runs for no route/,
+    },
+  },
+  {
     task: "Keep a guard whose routes are switched off",
     ...withEachLibrary(({ App, login }) =>
       send(new App().use("/beta/*", login()).get("/", reply("home")))
@@ -173,7 +187,7 @@ export const cases = [
     difference: {
       kind: "protective",
       reason:
-        "The `App` refuses to start, since a login with a misspelt pattern looks the same, and would leave private routes open. Register the login together with its routes.",
+        "The `App` refuses to start, since this login cannot be told from the misspelt one above, which leaks private routes. Register the login together with its routes.",
       error: /runs for no route/,
     },
   },
