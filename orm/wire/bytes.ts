@@ -1,10 +1,10 @@
 import { Buffer } from "node:buffer";
-import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
 import { DatabaseError } from "../errors.ts";
 import { ProtocolError } from "./errors.ts";
 
 /** Received bytes: a node Buffer, whose slicing into text costs half of what TextDecoder does. */
 export type Bytes = Buffer<ArrayBuffer> & {
+  utf8Slice(start: number, end: number): string;
   latin1Slice(start: number, end: number): string;
 };
 
@@ -20,14 +20,23 @@ export function bytesOf(source: Uint8Array<ArrayBuffer>): Bytes {
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** From this length on, TextDecoder is the fastest. */
+/** Up to this length a loop is fastest; beyond the other one, TextDecoder. */
+const SHORT_BYTES = 6;
 const LONG_BYTES = 400;
 
 /** Reads UTF-8. What is not UTF-8 reads as U+FFFD. */
 export function readText(bytes: Bytes, start: number, end: number): string {
-  return end - start < LONG_BYTES
-    ? decodeUtf8Loosely(bytes, start, end)
-    : readLongText(bytes, start, end);
+  const length = end - start;
+  if (length <= SHORT_BYTES) {
+    let text = "";
+    for (let i = start; i < end; i++) {
+      const byte = bytes[i]!;
+      if (byte > 0x7f) return bytes.utf8Slice(start, end);
+      text += String.fromCharCode(byte);
+    }
+    return text;
+  }
+  return length >= LONG_BYTES ? readLongText(bytes, start, end) : bytes.utf8Slice(start, end);
 }
 
 function readLongText(bytes: Bytes, start: number, end: number): string {
