@@ -32,7 +32,7 @@ export declare class BoundedCache<K, V> implements Cache<K, V> {
 	/**
 	 * Makes an empty cache.
 	 *
-	 * @throws {RangeError} If neither bound is given, or a bound or a time is out of its range.
+	 * @throws {RangeError} If no bound is given, or a bound or a time is out of its range.
 	 * @throws {TypeError} If an option is unknown.
 	 */
 	constructor(policy: EvictionPolicy<K>, options: CacheOptions<K, V>);
@@ -116,7 +116,8 @@ export interface CacheStats {
 	expirations: number;
 }
 /**
- * The size limits and TTLs of a cache. At least one of the two bounds is required.
+ * The size limits and TTLs of a cache. It needs a bound: `maxEntries`, `maxBytes`, or a finite
+ * `ttlMs` with finite stale times. A TTL limits the age of entries, not their number.
  *
  * @category Start here
  */
@@ -124,13 +125,13 @@ export interface CacheOptions<K, V> {
 	/**
 	 * The most entries it holds: 1 to 16,777,215, the size at which a JavaScript `Map` is full.
 	 *
-	 * @default {required without `maxBytes`; otherwise 16,777,215}
+	 * @default {16,777,215}
 	 */
 	maxEntries?: number;
 	/**
 	 * The most bytes it holds, as {@linkcode CacheOptions.sizeOf} or `set()` states them.
 	 *
-	 * @default {required without `maxEntries`; otherwise no limit}
+	 * @default {no limit}
 	 */
 	maxBytes?: number;
 	/**
@@ -357,7 +358,7 @@ export declare class FifoCache<K, V> extends BoundedCache<K, V> {
 	/**
 	 * Makes an empty cache.
 	 *
-	 * @throws {RangeError} If neither bound is given, or an option is out of its range.
+	 * @throws {RangeError} If no bound is given, or an option is out of its range.
 	 */
 	constructor(options: CacheOptions<K, V>);
 }
@@ -676,7 +677,7 @@ export declare class LfuCache<K, V> extends BoundedCache<K, V> {
 	/**
 	 * Makes an empty cache.
 	 *
-	 * @throws {RangeError} If neither bound is given, or an option is out of its range.
+	 * @throws {RangeError} If no bound is given, or an option is out of its range.
 	 */
 	constructor(options: CacheOptions<K, V>);
 }
@@ -703,7 +704,7 @@ export declare class LruCache<K, V> extends BoundedCache<K, V> {
 	/**
 	 * Makes an empty cache.
 	 *
-	 * @throws {RangeError} If neither bound is given, or an option is out of its range.
+	 * @throws {RangeError} If no bound is given, or an option is out of its range.
 	 */
 	constructor(options: CacheOptions<K, V>);
 }
@@ -2601,7 +2602,7 @@ export declare class S3FifoCache<K, V> extends BoundedCache<K, V> {
 	/**
 	 * Makes an empty cache.
 	 *
-	 * @throws {RangeError} If neither bound is given, or an option is out of its range.
+	 * @throws {RangeError} If no bound is given, or an option is out of its range.
 	 */
 	constructor(options: CacheOptions<K, V>);
 }
@@ -2631,7 +2632,7 @@ export declare class SieveCache<K, V> extends BoundedCache<K, V> {
 	/**
 	 * Makes an empty cache.
 	 *
-	 * @throws {RangeError} If neither bound is given, or an option is out of its range.
+	 * @throws {RangeError} If no bound is given, or an option is out of its range.
 	 */
 	constructor(options: CacheOptions<K, V>);
 }
@@ -3006,7 +3007,7 @@ export declare class TinyLfuCache<K, V> extends BoundedCache<K, V> {
 	/**
 	 * Makes an empty cache.
 	 *
-	 * @throws {RangeError} If neither bound is given, or an option is out of its range.
+	 * @throws {RangeError} If no bound is given, or an option is out of its range.
 	 */
 	constructor(options: CacheOptions<K, V>);
 }

@@ -1533,9 +1533,10 @@ export declare class Namespace<K, V> {
 	deleteRange(range: NamespaceRange<K>, options?: WriteOptions): Promise<void>;
 	/**
 	 * Removes all entries, including those of nested namespaces. It writes one batch, so the batch
-	 * size limit applies.
+	 * size limit applies. With a bound, as in `clear({ gte: "b" })`, it does what
+	 * {@linkcode Namespace.deleteRange} does. It has no `limit` or `reverse`.
 	 */
-	clear(options?: WriteOptions): Promise<void>;
+	clear(options?: NamespaceRange<K> & WriteOptions): Promise<void>;
 	/**
 	 * Makes a put for `write()` of a database or a transaction.
 	 *

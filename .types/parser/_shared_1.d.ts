@@ -1384,7 +1384,8 @@ export declare class JsonSchema<Value = unknown, Output = Value> {
 	 * ```
 	 *
 	 * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword of another type, such
-	 * as `minLength` on an array, and for `$dynamicRef`. Also for a broken reference or pattern.
+	 * as `minLength` on an array, and for a `$dynamicRef` unless its `$dynamicAnchor` is unique or the root's.
+	 * Also for a broken reference or pattern.
 	 */
 	static strict<const Source extends object>(schema: Source, options?: Pick<JsonSchemaOptions, "allowKeywords">): JsonSchema<StrictInstance<Source, false>, StrictInstance<Source, true>>;
 	/**

@@ -1631,7 +1631,7 @@ export interface RpcServerOptions {
 	 * @default {the message is "The call failed", except for an `RpcError` or an error with `expose: true`}
 	 */
 	mapError?: (error: unknown, context: RpcContext) => unknown;
-	/** The properties of a thrown error that are sent beside its name, `code` and `kind`, even if its message is not, such as `status` or `cause`; `true` for all its own enumerable ones but `cause`. @default {none} */
+	/** The properties of a thrown error that are sent beside its name, `code` and `kind`, even if its message is not, such as `status` or `cause`; `true` for all own enumerable ones but `cause` of an error whose message is sent. @default {none} */
 	errorFields?: readonly string[] | true;
 	/**
 	 * Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}.

@@ -469,8 +469,11 @@ export declare class ShardedNamespace<K, V> extends ShardedReader<K, V> {
 	delete(key: K, options?: WriteOptions): Promise<void>;
 	/** Removes the keys of a range in one transaction, whose limits apply. */
 	deleteRange(range: NamespaceRange<K>, options?: WriteOptions): Promise<void>;
-	/** Removes all its keys and those of the namespaces inside it, in one transaction. */
-	clear(options?: WriteOptions): Promise<void>;
+	/**
+	 * Removes all its keys and those of the namespaces inside it, in one transaction. With a bound, it
+	 * does what {@linkcode ShardedNamespace.deleteRange} does.
+	 */
+	clear(options?: NamespaceRange<K> & WriteOptions): Promise<void>;
 	/** Adds to a number atomically, and returns the result. A missing key counts as zero. */
 	sum(key: K, amount: V & (number | bigint), options?: WriteOptions): Promise<V>;
 	/** Stores the smaller of two numbers atomically, and returns it. */
