@@ -155,15 +155,18 @@ async function press(page: Page, label: string, fields: Record<string, string> =
 }
 
 async function checkSignUp(board: Board, ada: Page): Promise<void> {
-  const login = { email: "ada@example.com", password: PASSWORD };
+  const email = "ada@example.com";
   await press(ada, "Sign up");
-  await press(ada, "Sign up", { name: "Ada Lovelace", ...login });
-  await press(ada, "Log in", login);
-  assertEquals(await ada.evaluate(ALERT), "Email not verified");
+  await press(ada, "Send a link", { email });
+  const link = await receiveLink(board, email, "Verify your address");
+
+  await ada.navigate(link.replace("token=", "token=x"));
+  await press(ada, "Sign up", { name: "Ada", password: PASSWORD });
+  assertEquals(await ada.evaluate(ALERT), "The link is invalid or has expired");
   assertMatch(ada.problems.splice(0).join(), /status of 422/);
 
-  await ada.navigate(await receiveLink(board, login.email, "Verify your address"));
-  await press(ada, "Log in", login);
+  await ada.navigate(link);
+  await press(ada, "Sign up", { name: "Ada Lovelace", password: PASSWORD });
   assertEquals(await ada.evaluate(HEADING), "Hello, Ada Lovelace");
   assertEquals(await ada.evaluate("document.compatMode"), "CSS1Compat");
 }
@@ -206,7 +209,9 @@ async function checkInvitation(board: Board, ada: Page, grace: Page): Promise<vo
   await press(ada, "Invite", { email: "grace@example.com" });
 
   await grace.navigate(await receiveLink(board, "grace@example.com", "Join Engines"));
+  await press(grace, "Log in with single sign-on");
   await press(grace, "Accept the invitation");
+  assertEquals(await grace.evaluate(HEADING), "Hello, Grace");
   for (const page of [ada, grace]) {
     await press(page, "Engines");
     await page.waitForValue(STATUS, "Live");
@@ -251,8 +256,6 @@ async function useInChromium(folder: string, chromium: string): Promise<void> {
     await checkSignUp(board, ada);
     await checkReset(board, ada);
     await checkProfile(ada);
-    await press(grace, "Log in with single sign-on");
-    assertEquals(await grace.evaluate(HEADING), "Hello, Grace");
     await checkInvitation(board, ada, grace);
     await checkUpload(folder, ada, grace);
 
@@ -273,7 +276,8 @@ export async function checkDenoApp(parent: string): Promise<void> {
   if (chromium !== undefined) return await useInChromium(folder, chromium);
 
   await withBoard(folder, {}, async ({ url }) => {
-    assertStringIncludes(await (await fetch(url)).text(), "Sign up");
+    const response = await fetch(url, { headers: { accept: "text/html" } });
+    assertStringIncludes(await response.text(), "Sign up");
   });
   console.log("skipped the Deno application in Chromium: it is not installed");
 }

@@ -30,16 +30,16 @@ export function setEnv(variables: Record<string, string>): Disposable {
 /** Starts the board on a free port. The tests share a database, and each has its own users. */
 export async function startBoard(variables: Record<string, string> = {}) {
   await using stack = new AsyncDisposableStack();
-  stack.use(setEnv({ OIDC_ISSUER: "", WEBHOOK_URL: "", ...variables }));
   const { db, pool } = await openDatabase();
   stack.use(db);
 
   const server = stack.use(serve({ port: 0 }, (request, info) => app.fetch(request, info)));
   const url = new URL(server.url).origin;
+  stack.use(setEnv({ APP_URL: url, OIDC_ISSUER: "", WEBHOOK_URL: "", ...variables }));
   const jobs = new JobQueue();
-  const app = createApp({ db, pool, jobs, url });
+  const app = createApp({ db, pool, jobs });
   stack.defer(async () => void await jobs.runDue(db));
-  return Object.assign(stack.move(), { url, db, jobs, runJobs: () => jobs.runDue(db) });
+  return Object.assign(stack.move(), { url, db, pool, jobs, runJobs: () => jobs.runDue(db) });
 }
 
 /** Starts a provider that logs everyone in with these claims. */
@@ -59,6 +59,10 @@ export async function startProvider(claims: Record<string, unknown>) {
 }
 
 type Fields = Record<string, string | File>;
+
+function unescapeUrl(attribute: string): string {
+  return attribute.replaceAll("&amp;", "&");
+}
 
 /** A browser with cookies, which follows redirects. */
 export class Visitor {
@@ -84,7 +88,7 @@ export class Visitor {
     for (const [name, value] of Object.entries(fields ?? {})) body.set(name, value);
     const response = await fetch(url, {
       ...fields && { method: "POST", body },
-      headers: { cookie: this.#cookie, origin },
+      headers: { accept: "text/html", cookie: this.#cookie, origin },
       redirect: "manual",
     });
 
@@ -95,16 +99,23 @@ export class Visitor {
     }
     const location = headers.get("location");
     if (location !== null) return await this.send(new URL(location, url).href);
-    return { path: url.pathname, status, headers, text };
+    return { path: url.pathname, query: url.search, status, headers, text };
   }
 
-  /** Opens a page, and posts its hidden fields together with `fields`. */
-  async submit(address: string, fields: Fields = {}): Promise<Page> {
+  /** Opens a page, and posts `fields` with the hidden fields of its first form, or of `action`. */
+  async submit(address: string, fields: Fields = {}, action?: string): Promise<Page> {
     const { path, text } = await this.send(address);
-    const form = text.slice(0, text.indexOf("</form>"));
+    const start = action ? text.indexOf(`action="${action}"`) : 0;
+    const form = text.slice(start, text.indexOf("</form>", start));
     const inputs = form.matchAll(/type="hidden" name="(?<name>\w+)" value="(?<value>[^"]*)"/g);
-    const hidden = Array.from(inputs, ({ groups }) => [groups!.name, groups!.value]);
-    return await this.send(path, { ...Object.fromEntries(hidden), ...fields });
+    const hidden = Array.from(inputs, ({ groups }) => [groups!.name, unescapeUrl(groups!.value)]);
+    return await this.send(action ?? path, { ...Object.fromEntries(hidden), ...fields });
+  }
+
+  /** Opens a page, and returns the address of its link with this text. */
+  async findLink(address: string, label: string): Promise<string> {
+    const { text } = await this.send(address);
+    return unescapeUrl(new RegExp(`href="([^"]+)">${label}<`).exec(text)![1]);
   }
 
   /** Returns the link of the next mail with this subject. */
@@ -117,11 +128,16 @@ export class Visitor {
     return this.submit("/login", { email: this.email, password });
   }
 
-  /** Signs up, verifies the address and logs in. */
+  /** Asks to sign up, and returns the mailed link. */
+  async requestSignUp(): Promise<string> {
+    await this.submit("/signup", { email: this.email });
+    return await this.receiveLink("Verify your address");
+  }
+
+  /** Signs up, which also logs in. */
   async signUp(): Promise<this> {
-    await this.submit("/signup", { name: this.name, email: this.email, password: PASSWORD });
-    await this.send(await this.receiveLink("Verify your address"));
-    assert.equal((await this.logIn()).path, "/");
+    const form = { name: this.name, password: PASSWORD };
+    assert.equal((await this.submit(await this.requestSignUp(), form)).path, "/");
     return this;
   }
 
@@ -149,6 +165,7 @@ export class Visitor {
 
 export interface Page {
   path: string;
+  query: string;
   status: number;
   headers: Headers;
   text: string;

@@ -9,20 +9,20 @@ interface Props {
   problem?: string;
 }
 
-const VERIFIED_URL = "/login?verified";
-
 /** The messages for the flags in the login page's query. */
 const NOTICES = {
-  sent:
-    "If this address needs a link, we have mailed one. Otherwise log in, or reset your password.",
-  verified: "Your address is verified. You can log in.",
+  sent: "Look for our link in your mail. A link to reset a password goes only to a known address.",
   changed: "Your password is changed. You can log in.",
 };
-const LINK_FAILED = "That did not work. The link may have expired, or your provider has not " +
-  "verified your address. If you have not verified it yet, log in to get a new link.";
+const LOGIN_FAILED = "That did not work. Your provider may not have verified your address.";
 
 function asText(value: unknown): string {
   return typeof value === "string" ? value : "";
+}
+
+/** Returns the address of a page, which keeps the page to return to after a login. */
+function withCallback(path: string, values: Props["values"]): string {
+  return `${path}?${new URLSearchParams({ callbackURL: asText(values.callbackURL) })}`;
 }
 
 function Form(props: { action: string; button: string; problem?: string; children?: Child }) {
@@ -85,38 +85,55 @@ function Link({ href, children }: { href: string; children: Child }) {
 export function SignUp({ values, problem }: Props) {
   return (
     <Layout title="Sign up">
-      <Form action="/signup" button="Sign up" problem={problem}>
-        <Hidden name="callbackURL" value={VERIFIED_URL} />
-        <Name values={values} />
+      <Form action="/signup" button="Send a link" problem={problem}>
+        <Hidden name="callbackURL" value={values.callbackURL} />
         <Email values={values} />
+      </Form>
+      <Link href={withCallback("/login", values)}>Log in</Link>
+    </Layout>
+  );
+}
+
+/** The page behind the mailed link of a sign-up. */
+export function Welcome({ values, problem }: Props) {
+  return (
+    <Layout title="Create your account">
+      <Form action="/welcome" button="Sign up" problem={problem}>
+        <Hidden name="token" value={values.token} />
+        <Hidden name="callbackURL" value={values.callbackURL} />
+        <Name values={values} />
         <NewPassword name="password" />
       </Form>
-      <Link href="/login">Log in</Link>
+      <p>
+        If you have an account already, <a href={withCallback("/login", values)}>log in</a> or{" "}
+        <a href="/forgot">reset your password</a>.
+      </p>
+      <Link href={withCallback("/signup", values)}>Get a new link</Link>
     </Layout>
   );
 }
 
 export function LogIn({ values, problem }: Props) {
-  // Better Auth adds `error` to the query if a link or a login through the provider fails.
+  // Better Auth adds `error` to the query if a login through the provider fails.
   const hasFailed = "error" in values;
   const notice = Object.entries(NOTICES).find(([flag]) => flag in values)?.[1];
   return (
     <Layout title="Log in">
       {notice && !hasFailed && <p role="status">{notice}</p>}
-      <Form action="/login" button="Log in" problem={hasFailed ? LINK_FAILED : problem}>
-        <Hidden name="callbackURL" value={VERIFIED_URL} />
+      <Form action="/login" button="Log in" problem={hasFailed ? LOGIN_FAILED : problem}>
+        <Hidden name="callbackURL" value={values.callbackURL} />
         <Email values={values} />
         <label>
           Password{" "}
           <input name="password" type="password" autocomplete="current-password" required />
         </label>
       </Form>
-      <Link href="/signup">Sign up</Link>
+      <Link href={withCallback("/signup", values)}>Sign up</Link>
       <Link href="/forgot">Reset your password</Link>
       {Deno.env.get("OIDC_ISSUER") && (
         <Form action="/oidc" button="Log in with single sign-on">
           <Hidden name="provider" value="oidc" />
-          <Hidden name="callbackURL" value="/" />
+          <Hidden name="callbackURL" value={values.callbackURL} />
         </Form>
       )}
     </Layout>

@@ -1,15 +1,17 @@
-import type { App, Context } from "@groundwork/std/web/app";
+import { type App, type Context, HttpError } from "@groundwork/std/web/app";
 import { rateLimit, SlidingLog } from "@groundwork/std/web/rate_limit";
 import * as pages from "./account_pages.tsx";
 import type { Auth } from "./auth.ts";
+import { acceptsHtml } from "./layout.tsx";
 
 export type Variables = { login: Auth["$Infer"]["Session"] };
 
 /** Each form has the fields of an endpoint of Better Auth, which validates and authorizes them. */
 const GUEST_FORMS = [
-  { path: "/signup", Page: pages.SignUp, endpoint: "sign-up/email", next: "/login?sent" },
-  { path: "/login", Page: pages.LogIn, endpoint: "sign-in/email", next: "/" },
-  { path: "/oidc", Page: pages.LogIn, endpoint: "sign-in/social", next: undefined },
+  { path: "/signup", Page: pages.SignUp, endpoint: "mail-link", next: "/login?sent" },
+  { path: "/welcome", Page: pages.Welcome, endpoint: "sign-up/email" },
+  { path: "/login", Page: pages.LogIn, endpoint: "sign-in/email" },
+  { path: "/oidc", Page: pages.LogIn, endpoint: "sign-in/social" },
   { path: "/forgot", Page: pages.Forgot, endpoint: "request-password-reset", next: "/login?sent" },
   { path: "/reset", Page: pages.Reset, endpoint: "reset-password", next: "/login?changed" },
 ];
@@ -24,7 +26,13 @@ function copyCookies(c: Context, headers: Headers): void {
   for (const cookie of headers.getSetCookie()) c.header("set-cookie", cookie, "append");
 }
 
-/** Serves a form, and passes it on as JSON. Without `next`, Better Auth names the next page. */
+/** Resolves the page to return to after a login. The home page replaces one of another origin. */
+function resolveCallback(address: unknown, origin: string): string {
+  const url = URL.parse(String(address ?? "/"), origin)?.href;
+  return url?.startsWith(`${origin}/`) ? url : `${origin}/`;
+}
+
+/** Serves a form, and passes it on as JSON. Without `next`, the provider or `callbackURL` follows. */
 function addForm(app: App<Variables>, auth: Auth, form: typeof GUEST_FORMS[number]): void {
   const { path, Page, endpoint, next } = form;
   const origin = auth.options.baseURL; // csrf() has checked the browser's own
@@ -32,16 +40,17 @@ function addForm(app: App<Variables>, auth: Auth, form: typeof GUEST_FORMS[numbe
 
   app.post(path, rateLimit(new SlidingLog({ limit: 20, windowMs: 60_000 })), async (c) => {
     const values = await c.req.parseBody();
+    const callbackURL = resolveCallback(values.callbackURL, origin);
     const cookie = c.req.headers.get("cookie") ?? "";
     const headers = { cookie, origin, "content-type": "application/json" };
-    const init = { method: "POST", headers, body: JSON.stringify(values) };
+    const init = { method: "POST", headers, body: JSON.stringify({ ...values, callbackURL }) };
     const response = await auth.handler(new Request(`${origin}/api/auth/${endpoint}`, init));
     if (response.status >= 500) throw new Error(`Better Auth failed at ${endpoint}`);
 
     const { message, url } = await response.json();
     if (!response.ok) return c.html(<Page values={values} problem={message} />, 422);
     copyCookies(c, response.headers);
-    return c.redirect(next ?? url, 303);
+    return c.redirect(next ?? url ?? callbackURL, 303);
   });
 }
 
@@ -53,7 +62,11 @@ export function addAccounts(app: App<Variables>, auth: Auth): void {
 
   app.use(async (c, next) => {
     const found = await auth.api.getSession({ headers: c.req.headers, returnHeaders: true });
-    if (found.response === null) return c.redirect("/login", 303);
+    if (found.response === null) {
+      if (!acceptsHtml(c)) throw new HttpError(401);
+      const callbackURL = c.method === "GET" ? c.url.pathname + c.url.search : "/";
+      return c.redirect(`/login?${new URLSearchParams({ callbackURL })}`, 303);
+    }
     copyCookies(c, found.headers);
     c.set("login", found.response);
     return next();

@@ -16,6 +16,8 @@ import { WebSocketRooms } from "@groundwork/std/web/websocket";
 import { z } from "zod";
 import { addAccounts, type Variables } from "./accounts.tsx";
 import { createAuth } from "./auth.ts";
+import { requireEnv } from "./env.ts";
+import { acceptsHtml } from "./layout.tsx";
 import { defineMail } from "./mail.ts";
 import {
   findLatestMessages,
@@ -39,13 +41,12 @@ export interface Services {
   /** The connections of `db`, which Better Auth shares. */
   pool: PostgresPool;
   jobs: JobQueue;
-  /** The origin at which users reach the board. Links in mail begin with it. */
-  url: string;
 }
 
-export function createApp({ db, pool, jobs, url }: Services): App<Variables> {
+export function createApp({ db, pool, jobs }: Services): App<Variables> {
+  const { origin } = new URL(requireEnv("APP_URL"));
   const mail = defineMail(jobs);
-  const auth = createAuth(pool, url, async (to, subject, text) => {
+  const auth = createAuth(pool, origin, async (to, subject, text) => {
     await mail.enqueue(db, { to, subject, text });
   });
 
@@ -54,10 +55,12 @@ export function createApp({ db, pool, jobs, url }: Services): App<Variables> {
   app.use(csrf());
   app.use(except(["/boards/*"], bodyLimit({ maxBytes: MAX_FORM_BYTES })));
   app.onError((error, c) => {
-    if (!(error instanceof HttpError)) throw error;
+    if (!(error instanceof HttpError) || !acceptsHtml(c)) throw error;
     return c.html(<ErrorPage error={error} />, { status: error.status, headers: error.headers });
   });
-  app.notFound((c) => c.html(<ErrorPage error={new HttpError(404)} />, 404));
+  app.notFound(() => {
+    throw new HttpError(404);
+  });
   app.get("/favicon.ico", (c) => c.body(null, 204));
 
   addAccounts(app, auth);

@@ -1,4 +1,5 @@
 /** The frame of all pages. Everything in braces is escaped, except `safeCss()` and `safeJs()`. */
+import type { Context } from "@groundwork/std/web/app";
 import { type Child, safeCss, safeJs } from "@groundwork/std/web/jsx";
 
 const STYLE = safeCss(`
@@ -19,6 +20,11 @@ const IGNORE_DOUBLE_CLICKS = safeJs(`
     else sentAt = event.timeStamp;
   });
 `);
+
+/** Tells a browser that loads a page from the client of an API, which needs a plain error. */
+export function acceptsHtml(c: Context): boolean {
+  return c.req.headers.get("accept")?.includes("text/html") ?? false;
+}
 
 export function Layout({ title, children }: { title: string; children: Child }) {
   return (

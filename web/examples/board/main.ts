@@ -5,11 +5,10 @@ import { createApp } from "./app.tsx";
 import { openDatabase } from "./database.ts";
 
 const port = Number(Deno.env.get("PORT") || 8000);
-const url = new URL(Deno.env.get("APP_URL") || `http://127.0.0.1:${port}`).origin;
 
 const { db, pool } = await openDatabase();
 const jobs = new JobQueue();
-const app = createApp({ db, pool, jobs, url });
+const app = createApp({ db, pool, jobs });
 
 const worker = await jobs.start(db);
 const server = serve({ port, signals: true, onListen: printAddresses }, app);
@@ -18,7 +17,7 @@ await worker.close();
 await db.close();
 
 function printAddresses(): void {
-  console.log(`The board is on ${url}`);
+  console.log(`The board is on ${Deno.env.get("APP_URL")}`);
   const inbox = Deno.env.get("MAILPIT_URL");
   if (inbox) console.log(`Its mail is on ${inbox}`);
 }
