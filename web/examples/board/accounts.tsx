@@ -32,7 +32,7 @@ function resolveCallback(address: unknown, origin: string): string {
   return url?.startsWith(`${origin}/`) ? url : `${origin}/`;
 }
 
-/** Serves a form, and passes it on as JSON. Without `next`, the provider or `callbackURL` follows. */
+/** Serves a form, and passes it on as JSON. Without `next`, it leads to `callbackURL`. */
 function addForm(app: App<Variables>, auth: Auth, form: typeof GUEST_FORMS[number]): void {
   const { path, Page, endpoint, next } = form;
   const origin = auth.options.baseURL; // csrf() has checked the browser's own

@@ -13,7 +13,7 @@ const BIGINT_OID = 20;
 const LINK_TTL_SECONDS = 3_600;
 const Name = z.string().max(100).regex(/\S/).optional();
 
-/** Mails a signed link and stores nothing, so a stranger cannot prepare someone's account. */
+/** Mails a signed link and creates no user, so a stranger cannot prepare someone's account. */
 function createSignUpLinks(baseURL: string, send: Send) {
   const body = z.object({ email: z.email(), callbackURL: z.string() });
   const mailLink = createAuthEndpoint("/mail-link", { method: "POST", body }, async (c) => {
