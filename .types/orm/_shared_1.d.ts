@@ -241,6 +241,20 @@ export declare abstract class RowChange<Row> extends Change<Row> {
 	 * Names the rows of `returning()`, so that `with()` can run the write as a part of another
 	 * statement. PostgreSQL only. That statement fails with code `bad_query` if it would skip a hook,
 	 * a version check or the guard against lost updates.
+	 *
+	 * @example
+	 * ```ts
+	 * import { open, table, text } from "@groundwork/std/orm";
+	 * import { assertEquals } from "@std/assert";
+	 *
+	 * const inbox = table("inbox", { subject: text() });
+	 * await using db = open("engine::memory:");
+	 * await db.createTables(inbox);
+	 * await db.insert(inbox).values({ subject: "Tea" }).run();
+	 *
+	 * const gone = db.delete(inbox).all().returning().as("gone");
+	 * assertEquals(await db.with(gone).select().from(gone).find(), [{ subject: "Tea" }]);
+	 * ```
 	 */
 	as<const N extends string>(name: N): Subquery<N, Row>;
 	/** Runs it. */

@@ -96,9 +96,11 @@ export function SignUp({ values, problem }: Props) {
 
 /** The page behind the mailed link of a sign-up. */
 export function Welcome({ values, problem }: Props) {
+  // This form has no field for the address.
+  const advice = problem?.replace(" Use another email.", "");
   return (
     <Layout title="Create your account">
-      <Form action="/welcome" button="Sign up" problem={problem}>
+      <Form action="/welcome" button="Sign up" problem={advice}>
         <Hidden name="token" value={values.token} />
         <Hidden name="callbackURL" value={values.callbackURL} />
         <Name values={values} />

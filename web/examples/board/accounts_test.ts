@@ -30,7 +30,7 @@ Deno.test("a sign-up with a known address looks the same, and changes nothing", 
 
   const link = await ada.receiveLink("Verify your address");
   const form = { name: "Other", password: "another password" };
-  assert.match((await ada.submit(link, form)).text, /User already exists/);
+  assert.match((await ada.submit(link, form)).text, /User already exists\.</);
   assert.equal((await ada.logIn(form.password)).status, 422);
   assert.match((await ada.logIn()).text, /Hello, Ada/);
 });
