@@ -63,7 +63,8 @@ let failed = false;
 /** Reads what `deno bench --json` printed; what the modules logged themselves comes before it. */
 function readBenches(output: string): Row[] {
   const start = output.search(/^\{$/m);
-  if (start < 0) return [];
+  // A file that takes its own turns prints only rows.
+  if (start < 0) return readLoad(output);
   const benches: BenchResult[] = JSON.parse(output.slice(start)).benches;
   // What is no time (the size of a file) a module prints itself, as the load tests do.
   const rows: Row[] = readLoad(
@@ -123,6 +124,8 @@ function print(rows: Row[]): void {
 
 /** Adds the ratios of a file's first calls to its times. */
 async function addColdRatios(file: string, rows: Row[], only?: string): Promise<Row[]> {
+  if (!rows.some((row) => row.unit === "ns" && row.coldRatio === undefined)) return rows;
+
   const cold = readBenches(await run(["run", "-A", ...std, "bench/_cold.ts", file], only));
   return rows.map((row) => {
     const first = cold.find(({ group, peer }) => group === row.group && peer === row.peer);

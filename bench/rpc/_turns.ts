@@ -26,6 +26,11 @@ function warmMedian(times: number[]): number {
   return warm[warm.length >> 1]!;
 }
 
+/** The mean of the opening rounds, which have a case's first calls. */
+function coldMean(times: number[]): number {
+  return times.slice(0, OPENING_ROUNDS).reduce((sum, time) => sum + time) / OPENING_ROUNDS;
+}
+
 /** Times one slice of a case, and adjusts its runs so that the next slice lasts about `sliceMs`. */
 async function runSlice(each: Timed, sliceMs: number): Promise<void> {
   const startMs = performance.now();
@@ -55,7 +60,8 @@ export async function takeTurns(
       for (const { name: peer, timesNs } of members.filter(({ baseline }) => !baseline)) {
         const peerValue = warmMedian(timesNs);
         const ratio = peerValue / ours;
-        console.log(JSON.stringify({ group, unit: "ns", ours, peer, peerValue, ratio }));
+        const coldRatio = coldMean(timesNs) / coldMean(own.timesNs);
+        console.log(JSON.stringify({ group, unit: "ns", ours, peer, peerValue, ratio, coldRatio }));
       }
     }
   }
