@@ -7,9 +7,11 @@ import {
   contextWith,
   otelApi,
   type OtelSpan,
+  spanInContext,
   startOtelSpan,
 } from "./open_telemetry.ts";
-import { type Attributes, Span } from "./span.ts";
+import { type Attributes, Span, type SpanKind } from "./span.ts";
+import type { TraceContext } from "./trace_context.ts";
 import type { Tracer } from "./tracer.ts";
 
 /** The methods of a tracer. */
@@ -81,14 +83,17 @@ export async function runInSpan<Result>(
   }
 }
 
+/** Without a tracer provider, a span only passes on its parent's ids. */
+function passOn(parent: TraceContext, name: string, kind: SpanKind): Span {
+  return new Span({ ...parent, name, kind, parentSpanId: undefined }, undefined);
+}
+
 /** Continues a trace that OpenTelemetry began, outside of any span of a `Tracer`. */
 export const OTEL_TRACER: SpanStarter = {
   startSpan(name, { kind = "internal", attributes, parent = activeSpan() } = {}) {
     const api = otelApi();
     const start = { name, kind, attributes, parent: parent ? toOtelSpan(parent) : undefined };
-    // Without a tracer provider, the ids are only passed on.
-    return (api && startOtelSpan(api, start)) ??
-      new Span({ ...parent ?? activeSpan()!, name, kind, parentSpanId: undefined }, undefined);
+    return (api && startOtelSpan(api, start)) ?? passOn(parent ?? activeSpan()!, name, kind);
   },
   run: (name, work, options) => runInSpan(OTEL_TRACER, OTEL_TRACER.startSpan(name, options), work),
 };
@@ -119,6 +124,24 @@ export function findActiveSpan<Adopted>(
 export function activeTracer(): SpanStarter | undefined {
   const tracer = active?.getStore()?.tracer;
   return otelApi() === undefined ? tracer : activeSpan() && (tracer ?? OTEL_TRACER);
+}
+
+/**
+ * Starts a client's span as a child of the active one, if there is one. Unlike
+ * {@linkcode activeTracer}, it keeps the code that makes a span active out of bundles.
+ */
+export function startClientSpan(name: string, attributes: Attributes): Span | undefined {
+  const parent = activeSpan();
+  if (parent === undefined) return undefined;
+
+  const kind = "client";
+  const tracer = active?.getStore()?.tracer;
+  if (tracer !== undefined) return tracer.startSpan(name, { kind, attributes });
+
+  // A span without a tracer is OpenTelemetry's.
+  const api = otelApi()!;
+  return startOtelSpan(api, { name, kind, attributes, parent: spanInContext(api) }) ??
+    passOn(parent, name, kind);
 }
 
 /** Starts work that outlives the request at hand, such as a connection's read loop, in no trace. */

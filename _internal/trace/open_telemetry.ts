@@ -97,12 +97,17 @@ export const counterparts: WeakMap<OtelSpan, Span> = new WeakMap();
 /** The names that we have given to spans of OpenTelemetry, which does not tell them. */
 export const spanNames: WeakMap<OtelSpan, string> = /* @__PURE__ */ new WeakMap();
 
+/** Returns what OpenTelemetry's context holds as its span. */
+export function spanInContext({ context }: OtelApi): OtelSpan | undefined {
+  return context.active().getValue(SPAN_KEY);
+}
+
 /** Returns the span that is active in OpenTelemetry's context, through `adopt` if we do not know it. */
 export function activeOtelSpan<Adopted>(
-  { context }: OtelApi,
+  api: OtelApi,
   adopt: (span: OtelSpan) => Adopted,
 ): Span | Adopted | undefined {
-  const span = context.active().getValue(SPAN_KEY);
+  const span = spanInContext(api);
   if (span === undefined) return undefined;
   return counterparts.get(span) ?? (isValid(span) ? adopt(span) : undefined);
 }

@@ -1,7 +1,7 @@
 /** Spans of calls, named as OpenTelemetry's conventions for RPC have it. */
 import type { Attributes, Span } from "../../_internal/trace/span.ts";
 import { type TraceContext, writeTraceContext } from "../../_internal/trace/trace_context.ts";
-import { activeTracer } from "../../_internal/trace/active_trace.ts";
+import { startClientSpan } from "../../_internal/trace/active_trace.ts";
 
 /** The protocol of a call. */
 type System = "groundwork" | "grpc";
@@ -21,8 +21,7 @@ export function callAttributes(system: System, name: string): Attributes {
  * stream outlives the promise of its call.
  */
 export function startCallSpan(system: System, name: string): Span | undefined {
-  const attributes = callAttributes(system, name);
-  return activeTracer()?.startSpan(name, { kind: "client", attributes });
+  return startClientSpan(name, callAttributes(system, name));
 }
 
 /** Returns `traceparent`, and `tracestate` if there is one. */

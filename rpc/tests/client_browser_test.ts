@@ -44,17 +44,18 @@ const Shop = {
 
 const Files = { read: async (file: File) => `${file.name}: ${await file.text()}` };
 
+ifAllowed.test("`rpc/browser` is under 31 KB gzipped and imports nothing", async () => {
+  const script = await bundle();
+  assertLess(gzipSync(script).length, 31_000);
+  assertEquals(script.match(/\b(?:from|import|require)\s*\(?["']node:[\w/]+/g), null);
+});
+
 ifAllowed.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,
 }, async (t) => {
   const script = await bundle();
-  await t.step("its bundle is under 31 KB gzipped and imports nothing", () => {
-    assertLess(gzipSync(script).length, 31_000);
-    assertEquals(script.match(/\b(?:from|import|require)\s*\(?["']node:[\w/]+/g), null);
-  });
-
   let server = new RpcServer({ services: { Shop } });
   await using _ = { [Symbol.asyncDispose]: () => server.close({ timeoutMs: 0 }) };
   const tokens: string[] = [];

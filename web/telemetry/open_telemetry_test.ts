@@ -12,7 +12,7 @@ import { AsyncLocalStorageContextManager } from "npm:@opentelemetry/context-asyn
 import { BasicTracerProvider } from "npm:@opentelemetry/sdk-trace-base@2.12.2";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { inClientSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
+import { inClientSpan, outsideTrace, startClientSpan } from "../../_internal/trace/active_trace.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/mod.ts";
 import { activeSpan, trace, Tracer } from "./mod.ts";
@@ -76,6 +76,24 @@ ifAllowed.test("a client inside a span of OpenTelemetry records there", async ()
   }]);
   assertEquals(insert.status, { code: SpanStatusCode.ERROR, message: "full" });
   assertEquals(insert.events.map(({ name }) => name), ["exception"]);
+});
+
+ifAllowed.test("`startClientSpan()` continues a span of OpenTelemetry, with or without a provider", async () => {
+  using sdk = startSdk();
+  assertEquals(startClientSpan("Shop/outside", {}), undefined);
+  await sdk.run("job", (job) => {
+    startClientSpan("Shop/buy", { items: 1 }).end();
+
+    otel.disable();
+    const passedOn = startClientSpan("Shop/pay", {});
+    const { traceId, spanId } = job.spanContext();
+    assertEquals([passedOn.traceId, passedOn.spanId], [traceId, spanId]);
+  });
+
+  assertEquals(sdk.spans.map(({ name }) => name), ["Shop/buy", "job"]);
+  const [buy, job] = sdk.spans;
+  assertEquals(buy.parentSpanContext.spanId, job.spanContext().spanId);
+  assertEquals([buy.kind, buy.attributes], [SpanKind.CLIENT, { items: 1 }]);
 });
 
 ifAllowed.test("`trace()` continues the host's span, but not the one in which its server started", async () => {
