@@ -43,7 +43,8 @@ function makeLines(host: number, count: number): [timeNs: string, line: string][
       : `INFO: ${random(4) > 0 ? "GET" : "POST"} /api/v1/${pick(PATHS)}/${
         random(100_000)
       } ${status} ${random(20) * random(20)}ms`;
-    timeMs += random(8);
+    // Loki's push API keeps one of two lines with the same time and text.
+    timeMs += 1 + random(7);
     return [
       `${timeMs}000000`,
       `${new Date(timeMs).toISOString().slice(0, 19).replace("T", " ")} ${text}`,
